@@ -111,6 +111,9 @@ func (f *file) method(m *descriptor.Method) {
 	if sendsMessages(m) {
 		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?, " + ownNeeds(m) + ").await"
 	}
+	if writesKey(m) {
+		ask = "crate::durable::writing::ask_to_write(&self.0, " + f.operationName(m) + ", &request?, " + ownNeeds(m) + ").await"
+	}
 	switch {
 	case m.Result != nil:
 		f.P("        %s.map(self::decode_%s)", ask, m.Result.Name)
@@ -140,6 +143,11 @@ func ownNeeds(m *descriptor.Method) string {
 // implement the hand-written trait Carrier.
 func sendsMessages(m *descriptor.Method) bool {
 	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
+}
+
+// writesKey reports whether a method writes a key, so that it is retried as kv.set is (K-31).
+func writesKey(m *descriptor.Method) bool {
+	return m.Domain.Name == "kv" && m.WaitsForWriter
 }
 
 // operationName returns the constant by which errors and spans name a method.

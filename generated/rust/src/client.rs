@@ -21,6 +21,7 @@ use crate::durable::levels::{self, Coverage, Level};
 use crate::generated::clients;
 use crate::generated::names::operation;
 use crate::kv::client::{KvClient, KvHints};
+use crate::kv::holding::Holds;
 use crate::lease::client::LeaseClient;
 use crate::lease::service::{Leases, held};
 use crate::notice::client::{NoticeClient, Notices};
@@ -125,6 +126,7 @@ fn services(options: &ConnectOptions) -> Vec<Box<dyn Service>> {
         Box::new(Notices),
         Box::new(Workers::default()),
         Box::new(KvHints),
+        Box::new(Holds::new()),
         Box::new(StreamHints),
         Box::new(Occurrences),
         Box::new(QueueHints),
@@ -299,7 +301,7 @@ impl Client {
         shutdown::drain(self.open.engine()).await;
     }
 
-    /// Releases every lease of the client, ends its subscriptions, its workers, its consumers and its session, and
+    /// Releases the client's leases and held keys, ends its subscriptions, workers, consumers and session, and
     /// waits for that, all within the close timeout. A connected client also flushes its outboxes; messages that remain
     /// are logged. It can be called again, and continues when the call is dropped; calls that are running fail with
     /// `conn.closed`.

@@ -6,6 +6,7 @@
 mod base;
 mod client;
 mod commit;
+mod consume;
 mod core;
 mod durable;
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
@@ -28,8 +29,9 @@ pub use crate::base::channel::Updates;
 pub use crate::base::error::Error;
 pub use crate::client::{Client, ClientStats};
 pub use crate::commit::client::{
-    Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions,
+    Commit, CommitAppendOptions, CommitDeleteOptions, CommitIncrementOptions, CommitInsertOptions, CommitPutOptions,
 };
+pub use crate::consume::StreamConsumeOptions;
 pub use crate::core::options::ConnectOptions;
 pub use crate::core::status::ConnStatus;
 pub use crate::core::subscription::{
@@ -44,6 +46,7 @@ pub use crate::generated::names::{
 };
 pub use crate::kv::client::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
 pub use crate::kv::entry::{KvEntry, SetOptions};
+pub use crate::kv::held::{HeldKey, HoldOptions};
 pub use crate::lease::client::{AcquireOptions, LeaseClient};
 pub use crate::lease::handle::Lease;
 pub use crate::lease::inventory::Inventory;
@@ -59,7 +62,8 @@ pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, 
 pub use crate::rpc::client::{CallOptions, RpcClient};
 pub use crate::rpc::worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
 pub use crate::schedule::client::ScheduleClient;
-pub use crate::stream::client::{StreamClient, StreamEntry, StreamInfo, StreamWriter};
+pub use crate::stream::client::{StreamClient, StreamInfo, StreamWriter};
+pub use crate::stream::entry::{StreamEntry, StreamEntryWithHeaders};
 pub use crate::stream::reader::{ReadOptions, StreamReader, StreamRecord};
 pub use crate::transfer::attachment::Attachment;
 

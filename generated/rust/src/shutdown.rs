@@ -9,6 +9,7 @@ use crate::base::error::{Error, closed};
 use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::generated::names::ConnState;
+use crate::kv::holding::Holds;
 use crate::lease::release::release_all;
 use crate::lease::service::Leases;
 use crate::queue::outbox::Outboxes;
@@ -86,7 +87,8 @@ async fn close(engine: &Engine) {
         let confirmed = clock.at_most(timeout / 2, session.shut_window());
         let settled = clock.at_most(timeout / 2, consumers_settled(session));
         let flushed = clock.at_most(timeout / 2, outboxes_flushed(engine));
-        tokio::join!(release_all(session, &closed), confirmed, settled, flushed);
+        let released = clock.at_most(timeout / 2, keys_released(session));
+        tokio::join!(release_all(session, &closed), released, confirmed, settled, flushed);
     }
     engine.ended.set(closed.clone());
     if let Some(session) = &latest {
@@ -104,6 +106,14 @@ fn refuse(engine: &Engine) -> Error {
         worker.close();
     }
     closed
+}
+
+/// Waits until a closing client has released its held keys, or the session has ended.
+async fn keys_released(session: &Session) {
+    tokio::select! {
+        () = session.engine.state::<Holds>().running.closed() => {}
+        _ = session.ended.wait() => {}
+    }
 }
 
 /// Waits until the consumers of a closing client have released their messages, or the session has ended.

@@ -20,7 +20,7 @@ const LAYERS: &[&[&str]] = &[
     &["queue"],
     &["shutdown"],
     &["client"],
-    &["signals"],
+    &["consume", "signals"],
     &["testing"],
     &["lib"],
 ];

@@ -9,15 +9,16 @@ use crate::base::error::{Error, invalid};
 use crate::base::pattern::Grammar;
 use crate::core::method::encode_route;
 use crate::core::options::options;
+use crate::durable::headers::encode_headers;
 use crate::generated::commit::{
-    CommitFence, CommitFile, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert, CommitPartPut,
-    CommitPartRemove, CommitPartSend,
+    CommitFence, CommitFile, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartIncrement, CommitPartInsert,
+    CommitPartPut, CommitPartRemove, CommitPartSend,
 };
 use crate::generated::methods::{QueueEntry, encode_queue_entry, send_part};
 use crate::generated::routes;
 use crate::kv::entry::{check_sizes, encode_ttl};
 use crate::lease::handle::Lease;
-use crate::stream::client::StreamEntry;
+use crate::stream::entry::{StreamEntry, StreamEntryWithHeaders};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{File, Files, Item, SMALL_BODY};
 
@@ -68,6 +69,17 @@ pub struct CommitDeleteOptions {
 options!(CommitDeleteOptions {
     /// The version that the key must have, or 0 if it must be absent. The default is no condition.
     if_version: impl Into<Option<u64>>,
+});
+
+/// The options of [`Commit::increment`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CommitIncrementOptions {
+    ttl: Duration,
+}
+
+options!(CommitIncrementOptions {
+    /// How long the key lives if this part creates it. An existing key keeps its expiry. The default is no expiry.
+    ttl: Duration,
 });
 
 /// The options of [`Commit::append`].
@@ -155,9 +167,38 @@ impl Commit {
         })
     }
 
+    /// Adds a number to a key, as [`KvClient::increment`](crate::KvClient::increment) does. The part's result is the new
+    /// value in two's complement: read it with `result as i64` if it can be negative.
+    #[must_use]
+    pub fn increment(
+        self,
+        route: impl AsRef<str>,
+        key: impl AsRef<[u8]>,
+        amount: i64,
+        options: CommitIncrementOptions,
+    ) -> Self {
+        let key = key.as_ref().to_vec();
+        self.with_part(&routes::KV, route.as_ref(), |route| {
+            let ttl = encode_ttl(options.ttl)?;
+            Ok(CommitPart::Increment(CommitPartIncrement { route, key, amount, ttl, ..Default::default() }))
+        })
+    }
+
     /// Appends a record to a stream. The part's result is the record's offset.
     #[must_use]
     pub fn append(self, route: impl AsRef<str>, entry: StreamEntry, options: CommitAppendOptions) -> Self {
+        self.append_with_headers(route, entry.into(), options)
+    }
+
+    /// As [`append`](Self::append), for a record that has [headers](StreamEntry::headers).
+    #[must_use]
+    pub fn append_with_headers(
+        self,
+        route: impl AsRef<str>,
+        entry: StreamEntryWithHeaders,
+        options: CommitAppendOptions,
+    ) -> Self {
+        let StreamEntryWithHeaders { entry, headers } = entry;
         self.with_part(&routes::STREAM, route.as_ref(), |route| {
             Ok(CommitPart::Append(CommitPartAppend {
                 route,
@@ -165,6 +206,7 @@ impl Commit {
                 metadata: entry.metadata,
                 discriminator: entry.r#type,
                 expected_offset: options.expected_offset,
+                headers: encode_headers(headers),
                 ..Default::default()
             }))
         })
@@ -243,16 +285,18 @@ pub(super) fn check_part(part: &CommitPart) -> Result<(), Error> {
         CommitPart::Insert(part) => check_sizes(&part.route, &part.key, &part.value)?,
         CommitPart::Remove(part) => check_sizes(&part.route, &part.key, &[])?,
         CommitPart::Check(part) => check_sizes(&part.route, &part.key, &[])?,
+        CommitPart::Increment(part) => check_sizes(&part.route, &part.key, &[])?,
         _ => {}
     }
     part.encode().map(drop).map_err(invalid)
 }
 
 pub(super) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
+    let headers = if matches!(part, CommitPart::Append(_)) { part.later_size() } else { 0 };
     match part {
         CommitPart::Put(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
         CommitPart::Insert(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
-        CommitPart::Append(part) => Some(Item::record(&part.route, &part.metadata, &mut part.body)),
+        CommitPart::Append(part) => Some(Item::record(&part.route, &part.metadata, headers, &mut part.body)),
         CommitPart::Send(part) => Some(Item::message(&part.route, &mut part.body)),
         _ => None,
     }

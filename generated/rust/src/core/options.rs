@@ -260,9 +260,10 @@ impl ConnectOptions {
         self
     }
 
-    /// Sets a function that returns headers to add to queue messages, such as the W3C `traceparent`. It is called
-    /// inside the span of `send`, `send_many`, a commit and an outbox's `put`. The caller's own headers win. If the
-    /// request would be too large, or the function panics, the messages are sent without the added headers.
+    /// Sets a function that returns headers to add to queue messages, stream records and calls, such as the W3C
+    /// `traceparent`. It is called inside the span of a send, append, call or commit, and of an outbox's `put`. The
+    /// caller's own headers win. If the added headers would exceed a limit, the broker does not support them, or the
+    /// function panics, the request is sent without them.
     #[must_use]
     pub fn inject<H>(mut self, hook: impl Fn() -> H + Send + Sync + 'static) -> Self
     where
@@ -272,8 +273,8 @@ impl ConnectOptions {
         self
     }
 
-    /// Sets a function that turns the headers of a queue message into the span in which its handler runs. It is called
-    /// before each handler. If it panics, the handler runs without a span.
+    /// Sets a function that turns the headers of a queue message or call into the span in which its handler runs. It is
+    /// called before each handler. If it panics, the handler runs without a span.
     #[must_use]
     pub fn extract(
         mut self,

@@ -1103,7 +1103,7 @@ impl crate::KvClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::KV_INCREMENT, &request?, 0).await?;
+        let r = crate::durable::writing::ask_to_write(&self.0, names::operation::KV_INCREMENT, &request?, 0).await?;
         Ok(r.value)
     }
 }

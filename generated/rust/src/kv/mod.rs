@@ -4,3 +4,7 @@
 
 pub(crate) mod client;
 pub(crate) mod entry;
+pub(crate) mod held;
+pub(crate) mod holding;
+mod many;
+mod watch;

@@ -18,11 +18,15 @@ use crate::base::error::{Error, closed, failure, invalid, refused};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::core::engine::{Engine, Open};
+use crate::core::method::map_of;
+use crate::core::options::Headers;
+use crate::durable::headers::encode_headers;
+use crate::durable::propagation::inject_call;
 use crate::generated::bounds::RPC_BUDGET_MS_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation;
-use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason};
-use crate::generated::session::{CODED_STATUS, decode_refusal};
+use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason, RpcHeader};
+use crate::generated::session::{CODED_STATUS, capability, decode_refusal};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, move_out};
 use crate::transfer::link::Transfers;
@@ -67,6 +71,7 @@ pub struct CallOptions {
     timeout: Option<Duration>,
     upload: Option<Lent<Source>>,
     download: Option<Lent<Sink>>,
+    headers: Headers,
 }
 
 impl CallOptions {
@@ -76,6 +81,14 @@ impl CallOptions {
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
+        self
+    }
+
+    /// Strings that the handler gets with the call: at most 32 (`rpc_headers_max`) and 8 KiB (`rpc_headers_bytes_max`).
+    /// The call fails with `conn.unsupported` if the broker lacks the capability `call_headers`.
+    #[must_use]
+    pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
+        self.headers = map_of(headers);
         self
     }
 
@@ -155,6 +168,7 @@ fn start(rpc: &RpcClient, route: &str, body: Vec<u8>, options: CallOptions, join
         frames: Frames::new(usize::MAX), // the session bounds their bytes
         joined,
         downloads: sink.is_some(),
+        headers: encode_headers(options.headers),
     });
     let (frames, running) = (call.frames.clone(), engine.tasks.subscribe());
     let (reader, dropped) = oneshot::channel::<()>();
@@ -185,6 +199,8 @@ pub(super) struct Call {
     pub(super) joined: bool,
     /// The caller takes frames that have an attachment.
     downloads: bool,
+    /// The caller's own.
+    headers: Option<Vec<RpcHeader>>,
 }
 
 /// The pipes that a call names, with what is to be written to them.
@@ -255,12 +271,14 @@ impl Call {
             ext: Some(RpcBudgetExt { budget: 0, ..Default::default() }), // takes its room until the call is sent
             attachments: self.downloads.then_some(true),
             files: attached(source.as_ref().map(|_| Attachment { id: [0; 16], size: 0 })),
+            headers: self.headers.clone(),
             ..Default::default()
         };
         let large = move_out(engine, &mut request)?.pop();
         if request.files.is_none() {
             return Ok((request, None));
         }
+        request.encode().map_err(invalid)?;
         engine.refused()?;
         let cargo = if source.is_some() { Cargo::Attachment } else { Cargo::Body };
         let slot = engine.while_open(engine.state::<Transfers>().calls.take(engine, cargo)).await?;
@@ -279,10 +297,18 @@ impl Call {
 
     async fn send(&self, request: &mut RpcCallRequest) -> Result<Calling, Error> {
         let bytes = request.encode().map_err(invalid)?.len();
-        let has_tail = request.attachments.is_some() || request.files.is_some(); // which needs a budget before it
         loop {
             let session = self.engine.ready(bytes, Duration::ZERO).await?;
-            request.ext = self.left().or(has_tail.then_some(Duration::MAX)).map(budget);
+            if self.headers.is_some() && !session.can(capability::CALL_HEADERS) {
+                return Err(failure(Code::ConnUnsupported, "the broker lacks the capability call_headers"));
+            }
+            request.ext = Some(budget(self.left().unwrap_or(Duration::MAX)));
+            request.headers.clone_from(&self.headers);
+            inject_call(&session, request);
+            let has_tail = request.attachments.is_some() || request.files.is_some() || request.headers.is_some();
+            if self.due.is_none() && !has_tail {
+                request.ext = None; // only the later fields need a budget before them
+            }
             match calls::call(&session, request, self.due, &self.frames, self.joined).await {
                 Err(error) if error.is_unsent() => {}
                 result => return result,

@@ -15,6 +15,7 @@ use crate::base::pattern::parse_selector;
 use crate::core::engine::Engine;
 use crate::core::method::{decode_instant, encode_instant, unless_zero};
 use crate::core::options::check_range;
+use crate::durable::headers::decode_headers;
 use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::names::{SubscriptionLostReason, operation};
@@ -190,6 +191,8 @@ fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachm
         position,
         body: record.body,
         metadata: record.metadata,
+        r#type: record.discriminator.unwrap_or_default(),
+        headers: decode_headers(record.headers),
         created_at: decode_instant(record.created_at),
         attachment,
     }

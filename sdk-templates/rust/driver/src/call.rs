@@ -41,6 +41,12 @@ impl Call {
         self.args.get(name).and_then(Value::as_array).into_iter().flatten()
     }
 
+    /// Returns the argument `headers`, an object of strings.
+    pub fn headers(&self) -> impl Iterator<Item = (&String, &str)> {
+        let headers = self.args.get("headers").and_then(Value::as_object).into_iter().flatten();
+        headers.map(|(key, value)| (key, value.as_str().unwrap_or_default()))
+    }
+
     /// Returns the call with the arguments of a nested object.
     pub fn nested(&self, object: &Value) -> Self {
         Self { args: arguments(object), ..self.clone() }

@@ -474,7 +474,7 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
         Handle::Worker(worker, handlers) => Ok((worker, handlers)),
         _ => mistake(call),
     };
-    let mut options = CallOptions::default();
+    let mut options = CallOptions::default().headers(call.headers());
     set!(call, options, ms "timeout_ms" => timeout,);
     match act {
         "call" => {

@@ -1,6 +1,9 @@
 //! The command `commit.apply`.
 
-use fitzwire::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions, QueueEntry};
+use fitzwire::{
+    Commit, CommitAppendOptions, CommitDeleteOptions, CommitIncrementOptions, CommitInsertOptions, CommitPutOptions,
+    QueueEntry,
+};
 use serde_json::{Value, json};
 
 use crate::attachments::attachment;
@@ -46,15 +49,18 @@ fn with_part(commit: Commit, part: &Call) -> Result<Commit, Failure> {
         "insert" => commit.insert(route, key, bytes, CommitInsertOptions::default().ttl(ttl)),
         "delete" => commit.delete(route, key, CommitDeleteOptions::default().if_version(if_version)),
         "check" => commit.check(route, key, part.number("version")?.unwrap_or_default()),
+        "increment" => {
+            let amount = part.number("amount")?.unwrap_or_default();
+            commit.increment(route, key, amount, CommitIncrementOptions::default().ttl(ttl))
+        }
         "append" => {
             let options = CommitAppendOptions::default().expected_offset(part.number("expected_offset")?);
-            commit.append(route, logs::entry(part)?, options)
+            commit.append_with_headers(route, logs::entry(part)?, options)
         }
         "send" => {
-            let headers = part.args.get("headers").and_then(Value::as_object).into_iter().flatten();
             let entry = QueueEntry::new(bytes)
                 .delay(part.ms("delay_ms")?.unwrap_or_default())
-                .headers(headers.map(|(key, value)| (key, value.as_str().unwrap_or_default())))
+                .headers(part.headers())
                 .max_attempts(part.number("max_attempts")?.unwrap_or_default())
                 .expires_after(part.ms("expires_after_ms")?.unwrap_or_default());
             commit.send(route, with_job_options(entry, part)?)

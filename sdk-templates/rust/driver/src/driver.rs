@@ -3,8 +3,8 @@ use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use fitzwire::{
-    Client, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage, RpcWorker,
-    StreamWriter,
+    Client, HeldKey, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage,
+    RpcWorker, StreamWriter,
 };
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -36,6 +36,7 @@ pub struct Listing {
 pub enum Handle {
     Client(Client),
     Lease(Lease),
+    HeldKey(HeldKey),
     Listing(Arc<Mutex<Listing>>),
     Stream(Ahead),
     Observer(Arc<InventoryObserver>),
@@ -77,7 +78,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
     parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
     max_messages max_bytes number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events \
-    options text ";
+    options text keys order window ";
 
 impl Driver {
     pub fn new() -> Arc<Self> {
@@ -216,7 +217,7 @@ pub fn hello() -> Value {
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
             "rng", "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
-            "transfer", "levels", "workers", "drops",
+            "transfer", "levels", "workers", "drops", "kv_control", "stream_control",
         ],
     })
 }

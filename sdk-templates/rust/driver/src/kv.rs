@@ -1,4 +1,7 @@
-use fitzwire::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions, WriteOptions};
+use fitzwire::{
+    HeldKey, HoldOptions, KvChange, KvClient, KvEntry, KvPair, KvTransaction, LeaseState, ScanOptions, SetOptions,
+    WriteOptions,
+};
 use serde_json::{Value, json};
 
 use crate::attachments::{attachment, with};
@@ -7,7 +10,7 @@ use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options
 use crate::driver::Handle;
 use crate::failure::{Failure, Outcome};
 use crate::streams::gather;
-use crate::values::{hex, notice_event, since_epoch};
+use crate::values::{describe_error, from_hex, hex, notice_event, since_epoch, whole_ms};
 
 pub fn write_options(call: &Call) -> Result<WriteOptions, Failure> {
     Ok(WriteOptions::default().buffered(call.flag("buffered")).attachment(attachment(call)?))
@@ -46,6 +49,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     match call.handle(&call.of)? {
         Handle::Client(client) => with_client(act, call, client.kv()).await,
         Handle::Transaction(tx) => in_transaction(act, call, &tx).await,
+        Handle::HeldKey(held) => with_held_key(act, &held).await,
         _ => mistake(call),
     }
 }
@@ -64,6 +68,17 @@ async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
         "run" => kv.update(route, options, body).await?,
         "get" => return Ok(found(kv.get(route, key).await?)),
         "get_entry" => return Ok(kv.get_entry(route, key).await?.map_or(Value::Null, entry)),
+        "get_many" => {
+            let keys = call.list("keys").map(|key| from_hex(key.as_str().unwrap_or_default()));
+            let keys = keys.collect::<Result<Vec<_>, _>>()?;
+            let items = kv.get_many(route, keys).await?.into_iter().map(|one| one.map_or_else(|| json!({}), entry));
+            return Ok(json!({ "items": items.collect::<Value>() }));
+        }
+        "hold" => {
+            let options = HoldOptions::default().wait(call.ms("wait_ms")?);
+            let held = kv.hold(route, key, value, call.ms("ttl_ms")?.unwrap_or_default(), options).await?;
+            return Ok(keep_held_key(call, held));
+        }
         "set" => {
             let options = SetOptions::default()
                 .ttl(call.ms("ttl_ms")?.unwrap_or_default())
@@ -87,17 +102,51 @@ async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
     Ok(Value::Null)
 }
 
+/// Keeps a held key and reports its loss.
+fn keep_held_key(call: &Call, held: HeldKey) -> Value {
+    let (ended, events) = (held.ended(), call.clone());
+    tokio::spawn(async move {
+        if let Some(lost) = ended.await {
+            events.emit("kv.lost", describe_error(&lost));
+        }
+    });
+    let written = json!({ "version": held.version().to_string() });
+    call.keep(Handle::HeldKey(held));
+    written
+}
+
+async fn with_held_key(act: &str, held: &HeldKey) -> Outcome {
+    match act {
+        "held" => {
+            let state = held.state();
+            Ok(json!({
+                "version": held.version().to_string(),
+                "state": state.as_str(),
+                "deadline_ms": (state == LeaseState::Held).then(|| whole_ms(held.remaining())),
+                "why": held.lost().as_ref().map(describe_error),
+            }))
+        }
+        "release" => Ok(held.release().await.map(|()| Value::Null)?),
+        _ => unsupported(act),
+    }
+}
+
 async fn in_transaction(act: &str, call: &Call, tx: &KvTransaction) -> Outcome {
     let (key, value) = (call.bytes("key")?, call.bytes("bytes")?);
     match act {
         "finish" => return finish_body(call),
         "get" => return Ok(found(tx.get(key).await?)),
         "attachment" => return Ok(with(json!({}), tx.attachment(key).await?)),
-        "put" => match attachment(call)? {
-            Some(attachment) => tx.put_attachment(key, value, attachment).await?,
-            None => tx.put(key, value).await?,
+        "put" => match (attachment(call)?, call.ms("ttl_ms")?) {
+            (Some(_), Some(_)) => return unsupported("a put with an attachment and a ttl"),
+            (Some(attachment), None) => tx.put_attachment(key, value, attachment).await?,
+            (None, Some(ttl)) => tx.put_with_ttl(key, value, ttl).await?,
+            (None, None) => tx.put(key, value).await?,
         },
-        "insert" => tx.insert(key, value).await?,
+        "insert" => match call.ms("ttl_ms")? {
+            Some(ttl) => tx.insert_with_ttl(key, value, ttl).await?,
+            None => tx.insert(key, value).await?,
+        },
         "delete" => tx.delete(key).await?,
         "delete_range" => tx.delete_range(call.bytes("start")?, call.bytes("end")?).await?,
         "scan" => return gather(tx.scan(scan_options(call)?), call.number("n")?, pair).await,

@@ -5,15 +5,19 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
-use fitzwire::{Error, ReadOptions, StreamEntry, StreamReader, StreamRecord};
+use fitzwire::{
+    Error, ReadOptions, StreamConsumeOptions, StreamConsumerOrder, StreamConsumerStart, StreamEntry,
+    StreamEntryWithHeaders, StreamReader, StreamRecord,
+};
 use serde_json::{Value, json};
 
 use crate::attachments::with;
 use crate::call::Call;
-use crate::commands::{client, keep_subscription, mistake, unsupported};
+use crate::commands::{client, keep_subscription, mistake, set, unsupported};
 use crate::driver::{Handle, lock};
 use crate::failure::{Failure, Outcome};
 use crate::kv::write_options;
+use crate::queues::{Deliveries, handle};
 use crate::streams::Items;
 use crate::values::{hex, since_epoch, whole_ms};
 
@@ -35,8 +39,10 @@ fn position(reader: &StreamReader) -> Value {
     json!({ "position": reader.position(), "data_id": reader.data_id().map(|id| id.to_string()) })
 }
 
-pub fn entry(call: &Call) -> Result<StreamEntry, Failure> {
-    Ok(StreamEntry { body: call.bytes("bytes")?, metadata: call.bytes("metadata")?, r#type: call.word("type") })
+pub fn entry(call: &Call) -> Result<StreamEntryWithHeaders, Failure> {
+    let entry =
+        StreamEntry { body: call.bytes("bytes")?, metadata: call.bytes("metadata")?, r#type: call.word("type") };
+    Ok(entry.headers(call.headers()))
 }
 
 fn record(record: StreamRecord) -> Value {
@@ -49,6 +55,8 @@ fn record(record: StreamRecord) -> Value {
         "position": record.position,
         "bytes": hex(&record.body),
         "metadata": hex(&record.metadata),
+        "type": record.r#type,
+        "headers": record.headers,
         "created_at_ms": since_epoch(record.created_at),
     });
     with(written, record.attachment)
@@ -58,12 +66,12 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     let (route, entries) = (call.word("route"), call.entries(entry)?);
     match act {
         "append" => match call.handle(&call.of)? {
-            Handle::Client(client) => {
-                Ok(json!({ "offset": client.stream().append(route, write_options(call)?, &entries).await? }))
-            }
+            Handle::Client(client) => Ok(
+                json!({ "offset": client.stream().append_with_headers(route, write_options(call)?, &entries).await? }),
+            ),
             Handle::Writer(writer) => {
                 let mut writer = writer.lock().await;
-                let offset = writer.append(&entries).await?;
+                let offset = writer.append_with_headers(&entries).await?;
                 Ok(json!({ "offset": offset, "next": writer.offset() }))
             }
             _ => mistake(call),
@@ -74,6 +82,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             call.keep(Handle::Writer(Arc::new(writer.into())));
             Ok(Value::Null)
         }
+        "consume" => consume(call).await,
         "read" => open_reader(call),
         "position" => match lock(&call.driver.positions).get(&call.of) {
             Some(position) => Ok(position.clone()),
@@ -94,6 +103,36 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         }
         _ => unsupported(act),
     }
+}
+
+async fn consume(call: &Call) -> Outcome {
+    let mut options = StreamConsumeOptions::default()
+        .types(call.list("types").filter_map(Value::as_str))
+        .except_types(call.list("except_types").filter_map(Value::as_str))
+        .type_prefix(call.word("type_prefix"));
+    set!(call, options, number "window" => window, number "concurrency" => concurrency,);
+    set!(call, options, ms "reservation_ms" => reservation, ms "timeout_ms" => timeout,);
+    options = match call.text("order").as_deref() {
+        None => options,
+        Some("stream") => options.order(StreamConsumerOrder::Stream),
+        Some("none") => options.order(StreamConsumerOrder::None),
+        Some(other) => return Err(Failure::Mistake(format!("there is no order {other:?}"))),
+    };
+    options = match call.text("start").as_deref() {
+        None => options,
+        Some("first") => options.start(StreamConsumerStart::First),
+        Some("end") => options.start(StreamConsumerStart::End),
+        Some(other) => return Err(Failure::Mistake(format!("there is no start {other:?}"))),
+    };
+    if let Some(since) = call.ms("since_ms")?.and_then(|since| UNIX_EPOCH.checked_add(since)) {
+        options = options.since(since);
+    }
+    let deliveries = Arc::<Deliveries>::default();
+    let (shared, events) = (Arc::clone(&deliveries), call.clone());
+    let handler = move |message| handle(Arc::clone(&shared), events.clone(), message);
+    let consumer = client(call)?.stream().consume(call.word("selector"), call.word("queue"), handler, options).await?;
+    call.keep(Handle::Consumer(Arc::new(consumer), deliveries));
+    Ok(Value::Null)
 }
 
 fn open_reader(call: &Call) -> Outcome {

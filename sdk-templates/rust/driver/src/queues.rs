@@ -12,7 +12,7 @@ use crate::driver::{Handle, lock};
 use crate::failure::{Failure, Outcome};
 use crate::values::{hex, notice_event, since_epoch};
 
-type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;
+pub type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
 /// How the handlers of a consumer end, by the ids of their messages.
 pub type Deliveries = Mutex<HashMap<u64, oneshot::Sender<Handled>>>;
@@ -28,7 +28,7 @@ impl Drop for Watched {
     }
 }
 
-async fn handle(deliveries: Arc<Deliveries>, events: Call, message: QueueMessage) -> Handled {
+pub async fn handle(deliveries: Arc<Deliveries>, events: Call, message: QueueMessage) -> Handled {
     let (finish, finished) = oneshot::channel();
     lock(&deliveries).insert(message.id, finish);
     let mut watched = Watched(Some(events.clone()), message.id);

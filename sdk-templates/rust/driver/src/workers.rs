@@ -40,7 +40,8 @@ impl Handlers {
     pub async fn handle(self: Arc<Self>, events: Call, request: RpcRequest) -> Handled {
         let number = self.count.fetch_add(1, Ordering::Relaxed) + 1;
         let (route, bytes, budget) = (&request.route, hex(&request.body), request.budget.map(whole_ms));
-        let written = json!({ "request": number, "route": route, "bytes": bytes, "budget_ms": budget });
+        let mut written = json!({ "request": number, "route": route, "bytes": bytes, "budget_ms": budget });
+        written["headers"] = json!(request.headers);
         events.emit("rpc.request", with(written, request.attachment));
         let (finish, finished) = oneshot::channel();
         self.lock().insert(number, (request, finish));

@@ -3,15 +3,20 @@
 use std::sync::Arc;
 
 use super::client::{Commit, check_part, part_body};
-use crate::base::codec::{EncodeError, Refusal};
+use crate::base::codec::{EncodeError, Record, Refusal};
 use crate::base::error::{Error, invalid, refused, violation};
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
+use crate::core::options::Headers;
 use crate::core::session::Session;
+use crate::durable::headers::add_headers;
+use crate::durable::propagation::{Carrier, add_to_record, records_take_headers};
 use crate::durable::sending::prepare;
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::COMMIT_PARTS_MAX;
-use crate::generated::commit::{CommitApplyRequest, CommitFile, CommitPart, CommitPartComplete, CommitVerdict};
+use crate::generated::commit::{
+    CommitApplyRequest, CommitFile, CommitHeader, CommitPart, CommitPartComplete, CommitVerdict,
+};
 use crate::transfer::bodies::{Bodies, Item, SMALL_BODY, move_out};
 use crate::transfer::packing::{Packable, Packed};
 
@@ -95,6 +100,31 @@ impl Bodies for CommitApplyRequest {
     fn blame(&self, index: usize, error: Error) -> Error {
         error.of_part(index, self.parts[index].route())
     }
+}
+
+impl Carrier for CommitApplyRequest {
+    fn takes_headers(&self, engine: &Engine) -> bool {
+        let records = records_take_headers(engine);
+        self.parts
+            .iter()
+            .any(|part| matches!(part, CommitPart::Send(_)) || records && matches!(part, CommitPart::Append(_)))
+    }
+
+    fn add_headers(&mut self, engine: &Engine, added: &Headers) {
+        let records = records_take_headers(engine);
+        for index in 0..self.parts.len() {
+            if let CommitPart::Send(send) = &mut self.parts[index] {
+                add_headers(&mut send.headers, added);
+            } else if records {
+                let encodes = |commit: &Self| commit.parts[index].encode().is_ok();
+                add_to_record(self, index, |commit| record_headers(&mut commit.parts[index]), added, encodes);
+            }
+        }
+    }
+}
+
+fn record_headers(part: &mut CommitPart) -> Option<&mut Option<Vec<CommitHeader>>> {
+    if let CommitPart::Append(append) = part { Some(&mut append.headers) } else { None }
 }
 
 impl Packable for CommitApplyRequest {

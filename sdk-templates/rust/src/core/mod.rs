@@ -15,6 +15,7 @@ mod session_refresh;
 pub(crate) mod session_requests;
 pub(crate) mod status;
 pub(crate) mod subscription;
+pub(crate) mod tenure;
 #[cfg(feature = "rustls")]
 mod tls;
 mod transport;

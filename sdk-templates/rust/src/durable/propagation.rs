@@ -1,74 +1,119 @@
-//! Carries trace context from a sender to a handler, in the headers of a message.
+//! Carries trace context from a sender to a handler or reader, in the headers of a message, record or call.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use tracing::Span;
 
+use super::headers::{Header, add_headers};
+use crate::base::codec::Record;
 use crate::core::engine::Engine;
 use crate::core::options::Headers;
-use crate::generated::commit::{CommitApplyRequest, CommitHeader, CommitPart};
-use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader};
+use crate::core::session::Session;
+use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
+use crate::generated::rpc::RpcCallRequest;
+use crate::generated::session::capability;
+use crate::generated::stream::StreamAppendBatchRequest;
+use crate::transfer::bodies::{Bodies, is_over_limit};
 
 /// A request that can send messages.
 pub(crate) trait Carrier: Clone {
-    fn has_messages(&self) -> bool {
+    /// Whether it has an item that can get headers.
+    fn takes_headers(&self, _engine: &Engine) -> bool {
         true
     }
 
-    /// Adds a header to each message that has none of that name.
-    fn add_header(&mut self, key: &str, value: &str);
-}
-
-fn add_header(headers: &mut Option<Vec<QueueHeader>>, key: &str, value: &str) {
-    let headers = headers.get_or_insert_default();
-    if headers.iter().all(|own| own.key != key) {
-        headers.push(QueueHeader { key: key.to_owned(), value: value.to_owned(), ..Default::default() });
-    }
+    /// Adds headers to each item that has none of their name.
+    fn add_headers(&mut self, engine: &Engine, added: &Headers);
 }
 
 impl Carrier for QueueEnqueueRequest {
-    fn add_header(&mut self, key: &str, value: &str) {
-        add_header(&mut self.headers, key, value);
+    fn add_headers(&mut self, _: &Engine, added: &Headers) {
+        add_headers(&mut self.headers, added);
     }
 }
 
 impl Carrier for QueueEnqueueBatchRequest {
-    fn add_header(&mut self, key: &str, value: &str) {
+    fn add_headers(&mut self, _: &Engine, added: &Headers) {
         for entry in &mut self.entries {
-            add_header(&mut entry.headers, key, value);
+            add_headers(&mut entry.headers, added);
         }
     }
 }
 
-impl Carrier for CommitApplyRequest {
-    fn has_messages(&self) -> bool {
-        self.parts.iter().any(|part| matches!(part, CommitPart::Send(_)))
-    }
+/// Whether the broker stores the headers of records.
+pub(crate) fn records_take_headers(engine: &Engine) -> bool {
+    engine.latest().is_some_and(|session| session.can(capability::STREAM_CONTROL))
+}
 
-    fn add_header(&mut self, key: &str, value: &str) {
-        for part in &mut self.parts {
-            let CommitPart::Send(send) = part else { continue };
-            let headers = send.headers.get_or_insert_default();
-            if headers.iter().all(|own| own.key != key) {
-                headers.push(CommitHeader { key: key.to_owned(), value: value.to_owned(), ..Default::default() });
-            }
-        }
+/// Adds headers to a list in a request, unless the request is invalid with them.
+fn add_if_valid<R, H: Header>(
+    request: &mut R,
+    list: impl Fn(&mut R) -> Option<&mut Option<Vec<H>>>,
+    added: &Headers,
+    is_valid: impl FnOnce(&mut R) -> bool,
+) {
+    let Some(headers) = list(request) else { return };
+    let own = headers.clone();
+    add_headers(headers, added);
+    if !is_valid(request)
+        && let Some(headers) = list(request)
+    {
+        *headers = own;
     }
+}
+
+/// Adds headers to the item of a request that is a record, unless it would exceed a limit with them (S-66).
+pub(crate) fn add_to_record<R: Bodies, H: Header>(
+    request: &mut R,
+    index: usize,
+    list: impl Fn(&mut R) -> Option<&mut Option<Vec<H>>>,
+    added: &Headers,
+    encodes: impl FnOnce(&R) -> bool,
+) {
+    add_if_valid(request, list, added, |request| !is_over_limit(request, index) && encodes(request));
+}
+
+/// Returns the headers of the `inject` hook, if there are any.
+fn injected(engine: &Engine) -> Option<Headers> {
+    let hook = engine.options.inject.as_ref()?;
+    let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
+    added.remove(""); // the broker would reject the request
+    (!added.is_empty()).then_some(added)
 }
 
 /// Returns a copy of a request with the headers of the `inject` hook, if there are any.
 pub(crate) fn inject<R: Carrier>(engine: &Engine, request: &R) -> Option<R> {
-    let hook = engine.options.inject.as_ref().filter(|_| request.has_messages())?;
-    let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
-    added.remove(""); // the broker would reject the message
-    let mut traced = (!added.is_empty()).then(|| request.clone())?;
-    for (key, value) in &added {
-        traced.add_header(key, value);
+    if engine.options.inject.is_none() || !request.takes_headers(engine) {
+        return None;
     }
+    let (added, mut traced) = (injected(engine)?, request.clone());
+    traced.add_headers(engine, &added);
     Some(traced)
 }
 
-/// Returns the span in which the handler of a message with these headers runs.
+/// Adds the headers of the `inject` hook to the records of an append, as far as they and the broker take them.
+pub(crate) fn inject_records(engine: &Engine, batch: &mut StreamAppendBatchRequest) {
+    if engine.options.inject.is_none() || !records_take_headers(engine) {
+        return;
+    }
+    let Some(added) = injected(engine) else { return };
+    for index in 0..batch.records.len() {
+        let encodes = |batch: &StreamAppendBatchRequest| batch.records[index].encode().is_ok();
+        add_to_record(batch, index, |batch| Some(&mut batch.records[index].headers), &added, encodes);
+    }
+}
+
+/// Adds the headers of the `inject` hook to a call, if it and the broker take them (P-47).
+pub(crate) fn inject_call(session: &Session, call: &mut RpcCallRequest) {
+    if session.can(capability::CALL_HEADERS)
+        && let Some(added) = injected(&session.engine)
+    {
+        let fits = |call: &mut RpcCallRequest| call.encode().is_ok_and(|value| value.len() <= session.value_max());
+        add_if_valid(call, |call| Some(&mut call.headers), &added, fits);
+    }
+}
+
+/// Returns the span in which the handler of a message or call with these headers runs.
 pub(crate) fn extract(engine: &Engine, headers: &Headers) -> Span {
     let span = engine.options.extract.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook(headers))).ok());
     span.unwrap_or_else(Span::none)

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::base::error::Error;
+use crate::base::error::{Error, invalid};
 use crate::base::operation::Operation;
-use crate::core::engine::Engine;
+use crate::core::engine::{Engine, Open};
 use crate::core::method::whole_millis;
 use crate::core::session::Session;
 use crate::core::session_requests::Follow;
@@ -50,4 +50,24 @@ pub(crate) async fn until_accepted<T, F: Future<Output = Result<T, Error>>>(
 pub(crate) async fn write_once<R: Operation>(session: &Arc<Session>, request: &R) -> Result<R::Reply, Error> {
     session.require(request.needs())?;
     session.submit(request, Follow::Plain).await?.reply::<R>(Duration::ZERO).await
+}
+
+/// Sends the request of a generated method that writes a key. It is resent only while it is known to have had no effect.
+pub(crate) async fn ask_to_write<R: Operation>(
+    client: &Open,
+    name: &'static str,
+    request: &R,
+    needs: u64,
+) -> Result<R::Reply, Error> {
+    let (engine, route) = (client.engine(), request.subject());
+    let attempt = |session: Arc<Session>| async move {
+        session.require(request.needs() | needs)?;
+        session.submit(request, Follow::Plain).await?.reply::<R>(request.wait()).await
+    };
+    let run = async {
+        R::check(route).map_err(invalid)?;
+        request.encode().map_err(invalid)?;
+        until_accepted(engine, route, attempt).await
+    };
+    engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small
 }

@@ -1,21 +1,23 @@
 use std::any::Any;
-use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tracing::Instrument;
 
+use super::watch::Watch;
 use crate::base::channel::{Output, Updates};
-use crate::base::error::{Error, closed, failure, invalid, violation};
-use crate::base::operation::{Message, Request};
+use crate::base::error::{Error, closed, failure, violation};
+use crate::base::operation::Message;
 use crate::base::telemetry::mark_failed;
 use crate::core::engine::Open;
+use crate::core::method::{unless_zero, whole_millis};
 use crate::core::options::{check_range, options};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::core::subscription::{Notice, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe};
 use crate::durable::transaction::{Scope, Transaction, WriteOptions};
 use crate::durable::writing::writer_wait;
-use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
+use crate::generated::bounds::KV_SCAN_PAGE_MAX;
 use crate::generated::errors::Code;
 use crate::generated::kv::{
     KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
@@ -161,7 +163,8 @@ impl KvClient {
     /// order of keys. Commits that follow each other closely may come as one. Nothing is sent before the first read. It
     /// goes on over reconnects and restarts, and ends only with an error.
     ///
-    /// It reads the whole prefix for every change and keeps it in memory, at most `obs_view_items_max` keys.
+    /// It keeps the prefix in memory, at most `obs_view_items_max` keys, and receives only the keys that have changed.
+    /// If the broker lacks the capability `kv_control`, it rereads the whole prefix after every commit.
     #[must_use]
     pub fn watch_prefix(
         &self,
@@ -169,25 +172,8 @@ impl KvClient {
         prefix: impl AsRef<[u8]>,
     ) -> Updates<Result<Vec<KvChange>, Error>> {
         let (kv, route) = (self.clone(), route.as_ref().to_owned());
-        let options = ScanOptions::default().prefix(prefix.as_ref());
-        Updates::lazy(|out| async move {
-            KvBeginRequest::check(&route).map_err(|error| invalid(error).named(operation::KV_SUBSCRIBE, &route))?;
-            let mut hints =
-                subscribe(&kv.0, KvSubscribeRequest { pattern: route.clone(), ..Default::default() }, None).await?;
-            let load = || load(&kv, &route, &options);
-            let mut before = kv.0.engine().persist(load).await?;
-            out.give(changed(&Values::new(), &before)).await;
-            while let Some(hint) = hints.next().await {
-                hint?;
-                let now = kv.0.engine().persist(load).await?;
-                let changes = changed(&before, &now);
-                before = now;
-                if !changes.is_empty() {
-                    out.give(changes).await;
-                }
-            }
-            Ok(())
-        })
+        let prefix = prefix.as_ref().to_vec();
+        Updates::lazy(|out| Watch::new(kv, route, prefix, out).run())
     }
 }
 
@@ -239,38 +225,6 @@ async fn begin(kv: &KvClient, route: &str, writes: bool) -> Result<(Scope<KvRoll
     }
 }
 
-/// Reads all keys of a watched prefix (K-34).
-async fn load(kv: &KvClient, route: &str, options: &ScanOptions) -> Result<Values, Error> {
-    let mut pairs = kv.scan(route, options.clone());
-    let load = async move {
-        let mut values = Values::new();
-        while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
-            if values.len() as u64 == OBS_VIEW_ITEMS_MAX {
-                return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
-            }
-            values.insert(key, (value, attachment));
-        }
-        Ok(values)
-    };
-    // A read that is given up must not leave a view open, for which a client that drains would wait.
-    let loaded = kv.0.engine().apart(load).await.ok_or_else(closed).and_then(|result| result);
-    loaded.map_err(|error| error.named(operation::KV_VIEW, route))
-}
-
-type Values = BTreeMap<Vec<u8>, (Vec<u8>, Option<Attachment>)>;
-
-fn changed(before: &Values, now: &Values) -> Vec<KvChange> {
-    let written = now.iter().filter(|(key, value)| before.get(*key) != Some(value)).map(|(key, _)| key);
-    let keys = written.chain(before.keys().filter(|key| !now.contains_key(*key)));
-    let change = |key: &Vec<u8>| {
-        let (value, attachment) = now.get(key).cloned().unzip();
-        KvChange { key: key.clone(), value, attachment: attachment.flatten() }
-    };
-    let mut changes: Vec<_> = keys.map(change).collect();
-    changes.sort_by(|a, b| a.key.cmp(&b.key));
-    changes
-}
-
 /// A transaction while its work runs; later every operation fails with `handle.stale`. A clone is the same transaction,
 /// and its operations run one after the other.
 ///
@@ -279,10 +233,10 @@ fn changed(before: &Values, now: &Values) -> Vec<KvChange> {
 /// transaction fail, and nothing is committed (K-32).
 #[derive(Clone)]
 pub struct KvTransaction {
-    transaction: Arc<Transaction>,
-    tx: u64,
+    pub(super) transaction: Arc<Transaction>,
+    pub(super) tx: u64,
     name: &'static str, // of the operation
-    route: String,
+    pub(super) route: String,
 }
 
 impl KvTransaction {
@@ -321,7 +275,22 @@ impl KvTransaction {
     ///
     /// `config.invalid` for a key or value that is too large, or what an earlier write has failed with.
     pub async fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
-        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), None).await
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), None, Duration::ZERO).await
+    }
+
+    /// As [`put`](Self::put), with a time to live that counts from the commit. It is rounded up to milliseconds and at
+    /// most ten years (`kv_ttl_ms_max`). With zero the key does not expire.
+    ///
+    /// # Errors
+    ///
+    /// `conn.unsupported` if the broker lacks the capability `kv_control`, or as [`put`](Self::put).
+    pub async fn put_with_ttl(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        ttl: Duration,
+    ) -> Result<(), Error> {
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), None, ttl).await
     }
 
     /// As [`put`](Self::put), with an attachment.
@@ -335,19 +304,27 @@ impl KvTransaction {
         value: impl AsRef<[u8]>,
         attachment: Attachment,
     ) -> Result<(), Error> {
-        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), Some(attachment)).await
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), Some(attachment), Duration::ZERO).await
     }
 
-    async fn write(&self, key: Vec<u8>, value: Vec<u8>, attachment: Option<Attachment>) -> Result<(), Error> {
+    async fn write(
+        &self,
+        key: Vec<u8>,
+        value: Vec<u8>,
+        attachment: Option<Attachment>,
+        ttl: Duration,
+    ) -> Result<(), Error> {
+        let (ttl, needs) = encode_ttl(ttl);
         let put = KvPutRequest {
             tx: self.tx,
             route: self.route.clone(),
             key,
             value,
             files: attached(attachment),
+            ttl,
             ..Default::default()
         };
-        self.named(self.transaction.put(put).await)
+        self.named(self.transaction.put(put, needs).await)
     }
 
     /// Sets the value of a key that is absent.
@@ -356,9 +333,23 @@ impl KvTransaction {
     ///
     /// `kv.key_exists`, after which the transaction goes on; or what the request or an earlier write has failed with.
     pub async fn insert(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
-        let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
-        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, ..Default::default() };
-        self.named(self.transaction.insert(insert).await)
+        self.insert_with_ttl(key, value, Duration::ZERO).await
+    }
+
+    /// As [`insert`](Self::insert), with a time to live as in [`put_with_ttl`](Self::put_with_ttl).
+    ///
+    /// # Errors
+    ///
+    /// `conn.unsupported` if the broker lacks the capability `kv_control`, or as [`insert`](Self::insert).
+    pub async fn insert_with_ttl(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        ttl: Duration,
+    ) -> Result<(), Error> {
+        let (key, value, (ttl, needs)) = (key.as_ref().to_vec(), value.as_ref().to_vec(), encode_ttl(ttl));
+        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, ttl, ..Default::default() };
+        self.named(self.transaction.insert(insert, needs).await)
     }
 
     /// Removes a key, if it is present.
@@ -432,6 +423,13 @@ impl KvTransaction {
             }
         }
     }
+}
+
+/// Returns the time to live of a transaction's write, and the capability that it needs. The codec checks its range, so
+/// that a bad one fails the transaction as any invalid write does.
+fn encode_ttl(ttl: Duration) -> (Option<u64>, u64) {
+    let ttl = unless_zero(whole_millis(ttl));
+    (ttl, ttl.map_or(0, |_| capability::KV_CONTROL))
 }
 
 /// Hands the hints of keyspaces to their subscriptions.

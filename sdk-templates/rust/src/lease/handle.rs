@@ -1,50 +1,28 @@
-use std::future::{pending, poll_fn};
-use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::task::Poll;
+use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
 
 use super::acquire::{Key, Terms, Turn, lost_by, release, renew};
 use super::service::{drop_lease, hold};
-use crate::base::clock::Once;
 use crate::base::error::{Error, failure, lease_lost};
-use crate::base::expiry::{expiry, margin};
 use crate::base::telemetry::event;
 use crate::core::engine::Open;
 use crate::core::options::check_ttl;
 use crate::core::session::Session;
-use crate::generated::defaults::{RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF};
-use crate::generated::errors::{Code, Outcome};
+use crate::core::tenure::Tenure;
+use crate::generated::errors::Code;
 use crate::generated::names::{LeaseLostReason, LeaseState, event as name, operation};
-
-struct Times {
-    token: u64,
-    ttl: Duration,
-    deadline: Duration,
-    renewal: Duration,
-    failures: u32, // of renewals in a row
-}
-
-/// How a lease has ended.
-#[derive(Clone)]
-struct End {
-    lost: Option<Error>, // None: it was released
-    /// After how long RELEASE is sent, if it is.
-    release: Option<Duration>,
-}
 
 /// A lease without its handle. A task keeps it, so that nothing of it waits for the program.
 pub(crate) struct Held {
     session: Arc<Session>,
     key: Key,
     auto_renew: bool,
-    times: Mutex<Times>,
-    /// The times have changed.
-    moved: Notify,
-    end: Once<End>,
-    freed: Once<Result<(), Error>>,
+    token: AtomicU64,
+    tenure: Tenure,
 }
 
 /// A RENEW that the program asks for.
@@ -56,49 +34,35 @@ struct Extension {
 impl Held {
     /// Begins to keep a lease that a request of that instant was granted. The turn ends behind it.
     pub fn keep(session: &Arc<Session>, terms: &Terms, turn: Turn, token: u64, sent: Duration) -> (Arc<Self>, Extend) {
-        let ttl = terms.ttl;
-        let times = Times { token, ttl, deadline: Duration::ZERO, renewal: Duration::ZERO, failures: 0 };
+        let route = terms.key.route.clone();
+        let expired = move || lease_lost(&route, LeaseLostReason::Expired, None);
         let held = Arc::new(Self {
             session: Arc::clone(session),
             key: terms.key.clone(),
             auto_renew: terms.auto_renew,
-            times: Mutex::new(times),
-            moved: Notify::new(),
-            end: Once::new(),
-            freed: Once::new(),
+            token: token.into(),
+            tenure: Tenure::new(&session.engine, Some(Arc::clone(session)), sent, terms.ttl, expired),
         });
-        held.renewed(sent, ttl, token);
         if !hold(session, &held) {
             let reason = session.ended.get();
             held.lose(LeaseLostReason::Disconnected, reason);
         }
         let (extend, extensions) = mpsc::channel(1);
         let ending = Arc::clone(&held); // without a runtime there is no session, and nothing to free
-        session.engine.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.freed.set(Ok(())));
+        session.engine.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.tenure.freed.set(Ok(())));
         (held, Extend(extend))
     }
 
-    fn times(&self) -> MutexGuard<'_, Times> {
-        self.times.lock().expect("nobody panics with the lock")
-    }
-
-    fn now(&self) -> Duration {
-        self.session.engine.clock().now()
-    }
-
-    /// Sets the times after a request of that instant has succeeded.
-    fn renewed(&self, sent: Duration, ttl: Duration, token: u64) {
-        let renewal = sent + self.session.engine.spread(ttl / RENEW_FRACTION, RENEW_JITTER); // L-96
-        *self.times() = Times { token, ttl, deadline: expiry(sent, ttl), renewal, failures: 0 };
-        self.moved.notify_waiters();
+    fn token(&self) -> u64 {
+        self.token.load(Ordering::Relaxed)
     }
 
     /// Renews the lease until it ends, and then gives it back.
     async fn run(self: Arc<Self>, mut extensions: mpsc::Receiver<Extension>, turn: Turn) {
         let end = tokio::select! {
             biased;
-            end = self.ended() => end,
-            () = self.renew_on(&mut extensions) => self.end.wait().await,
+            end = self.tenure.ended() => end,
+            () = self.renew_on(&mut extensions) => self.tenure.end.wait().await,
         };
         drop(extensions); // who waits for one sees that the lease has ended
         if end.lost.is_some() {
@@ -112,42 +76,19 @@ impl Held {
                     () = engine.clock().sleep(delay) => {}
                     _ = engine.ended.wait() => {}
                 }
-                let token = self.times().token;
+                let token = self.token();
                 release(&self.session, &self.key, token).await
             }
         };
         drop_lease(&self.session, &self);
         drop(turn); // behind the release, so that the broker hears of both in that order
-        self.freed.set(result);
-    }
-
-    /// Waits until the lease has ended. Each waiter has its own timer and reads the clock whenever it is polled, so
-    /// that it depends on no other task (L-96, L-104).
-    async fn ended(&self) -> End {
-        let mut timed = pin!(async {
-            loop {
-                let moved = self.moved.notified();
-                let deadline = self.deadline().min(self.session.deadline());
-                let has_timers = tokio::runtime::Handle::try_current().is_ok();
-                tokio::select! {
-                    biased;
-                    end = self.end.wait() => return end,
-                    () = self.session.engine.clock().sleep_until(deadline), if has_timers => self.look(),
-                    () = moved => {}
-                }
-            }
-        });
-        poll_fn(|context| {
-            self.look();
-            self.end.get().map_or_else(|| timed.as_mut().poll(context), Poll::Ready)
-        })
-        .await
+        self.tenure.freed.set(result);
     }
 
     /// Sends one RENEW after the other until the lease has ended: the deadline of the broker is that of the last one.
     async fn renew_on(&self, extensions: &mut mpsc::Receiver<Extension>) {
-        while !self.end.happened() {
-            let renewal = self.times().renewal;
+        while !self.tenure.end.happened() {
+            let renewal = self.tenure.times().renewal;
             let due = async {
                 if self.auto_renew { self.session.engine.clock().sleep_until(renewal).await } else { pending().await }
             };
@@ -158,94 +99,51 @@ impl Held {
                     }
                 }
                 () = due => {
-                    let ttl = self.times().ttl;
+                    let ttl = self.tenure.times().ttl;
                     let _ = self.renew(ttl).await; // it is tried again
                 }
             }
         }
     }
 
-    /// Sends RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-    /// answers that it is gone (L-97).
+    /// Sends RENEW and acts on its result (L-97).
     async fn renew(&self, ttl: Duration) -> Result<(), Error> {
-        let sent = self.now();
-        let (token, before) = {
-            let mut times = self.times();
-            let before = times.deadline;
-            times.deadline = before.min(expiry(sent, ttl)); // a shorter ttl counts as soon as it is sent
-            (times.token, before)
-        };
-        self.moved.notify_waiters();
-        let result = renew(&self.session, &self.key, token, ttl).await;
-        self.look();
-        if self.end.happened() {
-            return result.map(drop); // a late answer changes nothing
-        }
-        match result {
+        let route = &self.key.route;
+        let lost = |error: &Error| lost_by(error).map(|reason| lease_lost(route, reason, Some(error.clone())));
+        let result = self.tenure.renew(ttl, renew(&self.session, &self.key, self.token(), ttl), lost).await;
+        match &result {
+            _ if self.is_over() => {}
             Ok(token) => {
-                self.renewed(sent, ttl, token);
-                event(name::LEASE_RENEWED, &self.key.route, 0, None);
-                Ok(())
+                self.token.store(*token, Ordering::Relaxed);
+                event(name::LEASE_RENEWED, route, 0, None);
             }
-            Err(error) => {
-                if let Some(reason) = lost_by(&error) {
-                    self.lose(reason, Some(error.clone()));
-                    return Err(error);
-                }
-                {
-                    let mut times = self.times();
-                    if error.outcome() == Some(Outcome::Rejected) {
-                        times.deadline = before; // the broker has not changed it
-                    }
-                    times.renewal = self.now() + self.session.engine.delay(RETRY_BACKOFF, times.failures);
-                    times.failures += 1;
-                }
-                self.moved.notify_waiters();
-                event(name::LEASE_RENEW_FAILED, &self.key.route, 0, Some(&error));
-                Err(error)
-            }
+            Err(error) => event(name::LEASE_RENEW_FAILED, route, 0, Some(error)),
         }
+        result.map(drop)
     }
 
-    /// Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
-    /// have ended the session.
-    fn look(&self) {
-        if self.end.happened() {
-            return;
-        }
-        self.session.look();
-        let deadline = self.times().deadline;
-        if self.now() >= deadline {
-            self.lose(LeaseLostReason::Expired, None);
-        }
-    }
-
-    /// Ends a lease that others may hold from now on.
+    /// Ends a lease that has ended with its session.
     pub fn lose(&self, reason: LeaseLostReason, cause: Option<Error>) {
-        // The broker may count an expired one as held for long: a renewal whose answer did not come has moved its
-        // deadline. The margin is the program's, to end its work before others begin.
-        let expired = reason == LeaseLostReason::Expired && cause.is_none();
-        let release = expired.then(|| margin(self.times().ttl));
-        self.end.set(End { lost: Some(lease_lost(&self.key.route, reason, cause)), release });
+        self.tenure.lose(lease_lost(&self.key.route, reason, cause));
     }
 
     /// Releases the lease, because the client is closed when there is a reason.
     pub fn release(&self, closed: Option<Error>) {
         let lost = closed.map(|reason| lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(reason)));
-        self.end.set(End { lost, release: Some(Duration::ZERO) });
+        self.tenure.release(lost);
     }
 
     /// Waits until the broker has answered the release, or will not.
     pub(super) fn freed(&self) -> impl Future<Output = Result<(), Error>> + use<> {
-        self.freed.wait()
+        self.tenure.freed.wait()
     }
 
     pub fn is_over(&self) -> bool {
-        self.end.happened()
+        self.tenure.end.happened()
     }
 
     pub fn deadline(&self) -> Duration {
-        self.times().deadline
+        self.tenure.times().deadline
     }
 }
 
@@ -296,7 +194,7 @@ impl Lease {
     /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
     #[must_use]
     pub fn fencing_token(&self) -> u64 {
-        self.0.held.times().token
+        self.0.held.token()
     }
 
     /// Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime.
@@ -308,29 +206,19 @@ impl Lease {
     /// Whether the lease is held, was released or is lost.
     #[must_use]
     pub fn state(&self) -> LeaseState {
-        self.0.held.look();
-        match self.0.held.end.get() {
-            None => LeaseState::Held,
-            Some(End { lost: None, .. }) => LeaseState::Released,
-            Some(_) => LeaseState::Lost,
-        }
+        self.0.held.tenure.state()
     }
 
     /// Time until the lease is lost unless it is renewed.
     #[must_use]
     pub fn remaining(&self) -> Duration {
-        if self.state() == LeaseState::Held {
-            self.0.held.deadline().saturating_sub(self.0.held.now())
-        } else {
-            Duration::ZERO
-        }
+        self.0.held.tenure.remaining()
     }
 
     /// How the lease was lost, None when it was not.
     #[must_use]
     pub fn lost(&self) -> Option<Error> {
-        self.0.held.look();
-        self.0.held.end.get().and_then(|end| end.lost)
+        self.0.held.tenure.lost()
     }
 
     /// Waits until the lease has ended, and returns how it was lost, None when it was released. A loss comes before the
@@ -339,7 +227,7 @@ impl Lease {
     /// not have the handle.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         let held = Arc::clone(&self.0.held);
-        async move { held.ended().await.lost }
+        async move { held.tenure.ended().await.lost }
     }
 
     /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end
@@ -356,7 +244,7 @@ impl Lease {
             .operation(operation::LEASE_EXTEND, self.route(), async {
                 check_ttl(ttl)?;
                 let (done, result) = oneshot::channel();
-                self.0.held.look();
+                self.0.held.tenure.look();
                 let asked = self.0.extend.0.send(Extension { ttl, done }).await.is_ok();
                 let result = if asked { result.await.ok() } else { None };
                 match (self.lost(), result) {
@@ -375,8 +263,8 @@ impl Lease {
     ///
     /// What the request has failed with. The broker frees the lease at the latest when its ttl is over.
     pub async fn release(&self) -> Result<(), Error> {
-        self.0.held.look();
-        if self.0.held.end.happened() {
+        self.0.held.tenure.look();
+        if self.0.held.is_over() {
             return Ok(());
         }
         self.0.held.release(None);

@@ -82,6 +82,13 @@ options!(ConsumeOptions {
     stop_when_stuck: bool,
 });
 
+impl ConsumeOptions {
+    pub(crate) fn check(&self, selector: &str) -> Result<(), Error> {
+        check_terms(selector, self.concurrency, self.reservation)?;
+        check_range("prefetch", self.prefetch.into(), 0, QUEUE_BATCH_MAX).map(drop)
+    }
+}
+
 /// Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
 /// Dropping it closes it.
 #[must_use = "a consumer is closed when it is dropped"]
@@ -152,9 +159,8 @@ impl QueueClient {
             done: Once::new(),
         });
         let first = async {
-            let ConsumeOptions { concurrency, reservation, prefetch, .. } = consumer.options;
-            check_terms(&consumer.selector, concurrency, reservation)?;
-            check_range("prefetch", prefetch.into(), 0, QUEUE_BATCH_MAX)?;
+            consumer.options.check(&consumer.selector)?;
+            let ConsumeOptions { concurrency, prefetch, .. } = consumer.options;
             let request = consumer.request((concurrency + prefetch) as usize, 0);
             loop {
                 let session = engine.ready(0, Duration::ZERO).await?;

@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -5,6 +6,7 @@ use std::time::Duration;
 use tokio::io::AsyncRead;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::task::coop::consume_budget;
+use tracing::Instrument;
 
 use super::calls::{Invocation, enlist, withdraw, withdrawn};
 use super::client::{RpcClient, read_failure};
@@ -16,6 +18,8 @@ use crate::base::operation::Request;
 use crate::base::telemetry::event;
 use crate::core::engine::Engine;
 use crate::core::session::Session;
+use crate::durable::headers::decode_headers;
+use crate::durable::propagation::extract;
 use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
 use crate::generated::errors::Code;
@@ -45,6 +49,8 @@ pub struct RpcRequest {
     pub route: String,
     /// What the caller has sent, unchanged.
     pub body: Vec<u8>,
+    /// The caller's headers, with those of its telemetry hook.
+    pub headers: BTreeMap<String, String>,
     /// Time that was left when the broker passed the call on. None: the caller has set no limit.
     pub budget: Option<Duration>,
     /// What the caller uploads, which [`Client::download`](crate::Client::download) reads once, while the call lasts.
@@ -368,11 +374,12 @@ impl Worker {
 
     /// Runs the handler for a call.
     pub fn handle(self: &Arc<Self>, call: RpcInvoke, invocation: Arc<Invocation>, place: OwnedSemaphorePermit) {
-        let RpcInvoke { route, body, ext, files, .. } = call;
+        let RpcInvoke { route, body, ext, files, headers, .. } = call;
+        let headers = decode_headers(headers);
         let Files { body: large, attachment } = Files::of(files.as_ref(), 0);
         let budget = ext.map(|ext| Duration::from_millis(ext.budget.into()));
         let request =
-            RpcRequest { route: route.clone(), body, budget, attachment, invocation: Arc::clone(&invocation) };
+            RpcRequest { route: route.clone(), body, headers, budget, attachment, invocation: Arc::clone(&invocation) };
         let running = Running { worker: Arc::clone(self), invocation, route, place: Some(place), result: None };
         self.engine.runtime.spawn(running.run(request, large));
     }
@@ -389,11 +396,12 @@ struct Running {
 
 impl Running {
     async fn run(mut self, request: RpcRequest, large: Option<Attachment>) {
+        let span = extract(&self.worker.engine, &request.headers);
         self.result = tokio::select! {
             biased;
             () = self.invocation.over.wait() => None,
             () = self.worker.closed.wait() => None,
-            result = self.handle(request, large) => Some(result),
+            result = self.handle(request, large).instrument(span) => Some(result),
         };
     }
 

@@ -1,13 +1,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::entry::{StreamEntry, StreamEntryWithHeaders};
 use super::reader::StreamRecord;
+use crate::base::codec::Record;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::{Message, Operation, Request};
 use crate::core::engine::Open;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::core::subscription::{Notice, SubscriptionEvent};
+use crate::durable::headers::decode_headers;
+use crate::durable::propagation::inject_records;
 use crate::durable::transaction::{Scope, WriteOptions};
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
@@ -15,6 +19,7 @@ use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::registry::domain;
 use crate::generated::routes;
+use crate::generated::session::capability;
 use crate::generated::stream::{
     StreamAppendBatchRequest, StreamAppendRequest, StreamBeginWaitReply, StreamBeginWaitRequest, StreamCommitRequest,
     StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamNotify, StreamRollbackRequest,
@@ -24,23 +29,6 @@ use crate::transfer::bodies::{Files, attached, upload_large_bodies, whole_body};
 /// Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`.
 #[derive(Clone)]
 pub struct StreamClient(pub(crate) Arc<Open>);
-
-/// A record that is to be appended.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StreamEntry {
-    /// Any bytes.
-    pub body: Vec<u8>,
-    /// Any bytes, which are returned beside the body.
-    pub metadata: Vec<u8>,
-    /// What the filter of a read looks at. It is not returned with the record.
-    pub r#type: String,
-}
-
-impl StreamEntry {
-    fn into_record(self) -> StreamNewRecord {
-        StreamNewRecord { body: self.body, metadata: self.metadata, discriminator: self.r#type, ..Default::default() }
-    }
-}
 
 /// The encoded size of an `APPEND_BATCH` without its route, records and expected offset: two lengths, two flags and
 /// the wait.
@@ -52,13 +40,18 @@ const RECORD_BYTES: usize = 3 * size_of::<u32>();
 const FILES_BYTES: usize = size_of::<u8>() + size_of::<u32>();
 const FILE_BYTES: usize = size_of::<u32>() + size_of::<u8>() + size_of::<u128>() + size_of::<u64>();
 
+/// The encoded size of the list of headers without its entries, and of the flag of `files` before it.
+const HEADERS_BYTES: usize = 2 * size_of::<u8>() + size_of::<u32>();
+
 /// Whether records can be appended in one request of at most so many bytes.
 fn fits_batch(batch: &StreamAppendBatchRequest, max: usize) -> bool {
     let size = |one: &StreamNewRecord| RECORD_BYTES + one.body.len() + one.metadata.len() + one.discriminator.len();
     let fixed = BATCH_BYTES + batch.route.len() + batch.expected_offset.map_or(0, |_| size_of::<u64>());
     let files = batch.files.as_ref().map_or(0, |files| FILES_BYTES + files.len() * FILE_BYTES);
+    let headers: usize = batch.records.iter().map(Record::later_size).sum();
+    let headers = if headers == 0 { 0 } else { HEADERS_BYTES + headers };
     batch.records.len() as u64 <= STREAM_APPEND_RECORDS_MAX
-        && fixed + files + batch.records.iter().map(size).sum::<usize>() <= max
+        && fixed + files + headers + batch.records.iter().map(size).sum::<usize>() <= max
 }
 
 /// What the broker knows of a log. Of one that was never written every field is 0.
@@ -96,7 +89,21 @@ impl StreamClient {
         options: WriteOptions,
         entries: &[StreamEntry],
     ) -> Result<u64, Error> {
-        append_at(self, route.as_ref(), None, options, entries).await
+        append_at(self, route.as_ref(), None, options, records(entries)).await
+    }
+
+    /// As [`append`](Self::append), for records that have [headers](StreamEntry::headers).
+    ///
+    /// # Errors
+    ///
+    /// `conn.unsupported` if the broker lacks the capability `stream_control`, or as [`append`](Self::append).
+    pub async fn append_with_headers(
+        &self,
+        route: impl AsRef<str>,
+        options: WriteOptions,
+        entries: &[StreamEntryWithHeaders],
+    ) -> Result<u64, Error> {
+        append_at(self, route.as_ref(), None, options, records(entries)).await
     }
 
     /// Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent.
@@ -116,7 +123,8 @@ impl StreamClient {
         let Some(mut entry) = reply.entry else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
         entry.body = whole_body(self.0.engine(), &request.route, entry.body, files).await?;
-        Ok(Some(StreamRecord::latest(request.route, entry, files.attachment)))
+        let (r#type, headers) = (reply.discriminator.unwrap_or_default(), decode_headers(reply.headers));
+        Ok(Some(StreamRecord { r#type, headers, ..StreamRecord::latest(request.route, entry, files.attachment) }))
     }
 
     /// Describes a log.
@@ -142,23 +150,27 @@ impl StreamClient {
     }
 }
 
+fn records<E: Clone + Into<StreamEntryWithHeaders>>(entries: &[E]) -> Vec<StreamNewRecord> {
+    entries.iter().map(|entry| entry.clone().into().into_record()).collect()
+}
+
 /// Appends in one request if the records fit, and otherwise in an append session (S-60).
 async fn append_at(
     streams: &StreamClient,
     route: &str,
     expected: Option<u64>,
     options: WriteOptions,
-    entries: &[StreamEntry],
+    records: Vec<StreamNewRecord>,
 ) -> Result<u64, Error> {
     let engine = streams.0.engine();
     let run = async {
         StreamAppendBatchRequest::check(route).map_err(invalid)?;
-        if expected.is_some() || entries.len() != 1 {
+        if expected.is_some() || records.len() != 1 {
             options.check_unattached()?;
         }
         let mut request = StreamAppendBatchRequest {
             route: route.to_owned(),
-            records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
+            records,
             expected_offset: expected,
             sync: !options.buffered,
             wait: writer_wait(engine),
@@ -166,8 +178,12 @@ async fn append_at(
             ..Default::default()
         };
         upload_large_bodies(engine, &mut request).await?;
+        inject_records(engine, &mut request);
         let whole = &request;
         let batch = until_accepted(engine, route, |session| async move {
+            if whole.records.iter().any(|record| record.headers.is_some()) {
+                session.require(capability::STREAM_CONTROL)?;
+            }
             if !fits_batch(whole, session.value_max()) {
                 return Ok(None);
             }
@@ -195,6 +211,9 @@ async fn append_in_session(streams: &StreamClient, batch: StreamAppendBatchReque
         return Err(failure(Code::StreamConcurrencyConflict, text));
     }
     for (index, record) in records.into_iter().enumerate() {
+        if record.headers.is_some() {
+            scope.transaction.session.require(capability::STREAM_CONTROL)?;
+        }
         let append = StreamAppendRequest {
             append_session,
             expected_offset: first.wrapping_add(index as u64),
@@ -202,6 +221,7 @@ async fn append_in_session(streams: &StreamClient, batch: StreamAppendBatchReque
             metadata: Some(record.metadata).filter(|metadata| !metadata.is_empty()),
             discriminator: Some(record.discriminator).filter(|text| !text.is_empty()),
             files: Files::of(files.as_ref(), index).list(),
+            headers: record.headers,
             ..Default::default()
         };
         scope.transaction.write(&append).await?;
@@ -234,8 +254,22 @@ impl StreamWriter {
     ///
     /// `stream.concurrency_conflict` unless the log is where the writer expects it, or as [`StreamClient::append`].
     pub async fn append(&mut self, entries: &[StreamEntry]) -> Result<u64, Error> {
-        let first = append_at(&self.streams, &self.route, Some(self.offset), self.options, entries).await?;
-        self.offset = first.saturating_add(entries.len() as u64);
+        self.append_records(records(entries)).await
+    }
+
+    /// As [`append`](Self::append), for records that have [headers](StreamEntry::headers).
+    ///
+    /// # Errors
+    ///
+    /// `conn.unsupported` if the broker lacks the capability `stream_control`, or as [`append`](Self::append).
+    pub async fn append_with_headers(&mut self, entries: &[StreamEntryWithHeaders]) -> Result<u64, Error> {
+        self.append_records(records(entries)).await
+    }
+
+    async fn append_records(&mut self, records: Vec<StreamNewRecord>) -> Result<u64, Error> {
+        let count = records.len() as u64;
+        let first = append_at(&self.streams, &self.route, Some(self.offset), self.options, records).await?;
+        self.offset = first.saturating_add(count);
         Ok(first)
     }
 

@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -39,6 +40,10 @@ pub struct StreamRecord {
     pub body: Vec<u8>,
     /// Empty when there is none.
     pub metadata: Vec<u8>,
+    /// The type that it was appended with. Empty if it has none, or the broker lacks the capability `stream_control`.
+    pub r#type: String,
+    /// The headers that it was appended with.
+    pub headers: BTreeMap<String, String>,
     /// Time of day of the broker at the commit.
     pub created_at: SystemTime,
     /// The attachment that it was appended with.
@@ -46,7 +51,7 @@ pub struct StreamRecord {
 }
 
 impl StreamRecord {
-    /// Returns the latest record of a log.
+    /// Returns the latest record of a log, without its type and headers.
     pub(crate) fn latest(route: String, entry: StreamEntry, attachment: Option<Attachment>) -> Self {
         Self {
             route,
@@ -57,6 +62,8 @@ impl StreamRecord {
             position: entry.resource_offset.wrapping_add(1),
             body: entry.body,
             metadata: entry.metadata.unwrap_or_default(),
+            r#type: String::new(),
+            headers: BTreeMap::new(),
             created_at: decode_instant(entry.created_at),
             attachment,
         }

@@ -163,7 +163,8 @@ pub(crate) async fn whole_body(
     }
 }
 
-fn is_over_limit<R: Bodies>(request: &mut R, index: usize) -> bool {
+/// Whether the body of an item is too large to travel inline.
+pub(crate) fn is_over_limit<R: Bodies>(request: &mut R, index: usize) -> bool {
     let reserved = Files::of(request.files().as_ref(), index).attachment.map_or(0, |_| ATTACHMENT_LIST_BYTES);
     request.item(index).is_some_and(|item| item.body.len() as u64 + reserved > item.limit)
 }

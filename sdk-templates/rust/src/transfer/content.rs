@@ -26,8 +26,9 @@ impl<'a> Item<'a> {
         Self::sharing(KV_VALUE_BYTES_MAX, route, key.len(), value)
     }
 
-    pub fn record(route: &'a str, metadata: &[u8], body: &'a mut Vec<u8>) -> Self {
-        Self::sharing(STREAM_RECORD_BYTES_MAX, route, metadata.len(), body)
+    /// `headers` is their encoded size.
+    pub fn record(route: &'a str, metadata: &[u8], headers: usize, body: &'a mut Vec<u8>) -> Self {
+        Self::sharing(STREAM_RECORD_BYTES_MAX, route, metadata.len() + headers, body)
     }
 }
 
@@ -78,7 +79,7 @@ impl Bodies for QueueEnqueueBatchRequest {
     }
 }
 
-/// The encoded size of an `APPEND` without its body, metadata, type and files.
+/// The encoded size of an `APPEND` without its body, metadata, type, files and headers.
 const APPEND_BYTES: usize = 2 * size_of::<u64>() + 3 * size_of::<u32>() + 2 * size_of::<u8>();
 
 impl Bodies for StreamAppendBatchRequest {
@@ -95,8 +96,9 @@ impl Bodies for StreamAppendBatchRequest {
 
     fn item(&mut self, index: usize) -> Option<Item<'_>> {
         let record = &mut self.records[index];
-        let beside = APPEND_BYTES + record.metadata.len() + record.discriminator.len();
-        let item = Item::record(&self.route, &record.metadata, &mut record.body);
+        let headers = record.later_size();
+        let beside = APPEND_BYTES + record.metadata.len() + record.discriminator.len() + headers;
+        let item = Item::record(&self.route, &record.metadata, headers, &mut record.body);
         Some(Item { limit: item.limit.min(RECORD_VALUE_MAX.saturating_sub(beside as u64)), ..item })
     }
 

@@ -3,7 +3,7 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
+use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{
     CallOptions, Client, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions,
     QueueEntry, QueueMessage, ReadOptions, ReceiveOptions, RpcRequest, SendOptions, ServeOptions, SetOptions,
@@ -15,23 +15,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 use crate::support::child;
-use crate::support::fitzd::BINARY;
+use crate::support::jobs::{JOBS, broker, with_client};
 
 const KEYS: &str = "kv://a/b/c";
 const LOG: &str = "stream://a/b/c";
-const JOBS: &str = "queue://a/b/c";
-const HOUR: Duration = Duration::from_secs(3600);
-
-fn broker(args: &[&str]) -> BrokerProcess {
-    BrokerProcess::start_binary(&*BINARY, args).unwrap()
-}
-
-/// Runs a test with a client of a new broker. No request of the client times out.
-async fn with_client(options: ConnectOptions, args: &[&str], test: impl AsyncFnOnce(&Client)) {
-    let broker = broker(args);
-    let client = options.request_timeout(HOUR).connect(broker.url()).await.unwrap();
-    tokio::time::timeout(HOUR / 20, Box::pin(test(&client))).await.expect("the test hangs");
-}
 
 fn entry(size: usize) -> StreamEntry {
     StreamEntry { body: vec![7; size], ..StreamEntry::default() }

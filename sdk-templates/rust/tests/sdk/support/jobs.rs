@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fitzwire::testing::BrokerProcess;
+use fitzwire::{Client, ConnectOptions};
 use fitzwire::{Client, PeekOptions, QueueMessageInfo};
 use futures_util::TryStreamExt;
 
@@ -37,4 +38,11 @@ pub async fn eventually<T>(check: impl AsyncFn() -> Option<T>) -> T {
         }
     };
     tokio::time::timeout(HOUR / 60, repeat).await.expect("the test hangs")
+}
+
+/// Runs a test with a client of a new broker. No request of the client times out.
+pub async fn with_client(options: ConnectOptions, args: &[&str], test: impl AsyncFnOnce(&Client)) {
+    let broker = broker(args);
+    let client = options.request_timeout(HOUR).connect(broker.url()).await.unwrap();
+    tokio::time::timeout(HOUR / 20, Box::pin(test(&client))).await.expect("the test hangs");
 }

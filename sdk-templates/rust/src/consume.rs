@@ -1,0 +1,105 @@
+//! Consumes streams through a queue (S-95). It joins two domains, so it lies above both.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use crate::base::error::Error;
+use crate::core::method::{checked, encode_route};
+use crate::generated::defaults::RETRY_BACKOFF;
+use crate::generated::errors::Code;
+use crate::generated::methods::{StreamConsumerOrder, StreamConsumerStart, StreamCreateConsumerOptions};
+use crate::generated::names::operation;
+use crate::generated::routes;
+use crate::queue::client::QueueClient;
+use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
+use crate::stream::client::StreamClient;
+
+/// The options of [`StreamClient::consume`].
+#[derive(Clone, Debug, Default)]
+pub struct StreamConsumeOptions {
+    create: StreamCreateConsumerOptions,
+    consume: ConsumeOptions,
+}
+
+/// Writes setters that pass their value on to those of a field.
+macro_rules! forward {
+    ($($(#[$doc:meta])* $field:ident.$name:ident: $value:ty,)*) => {
+        impl StreamConsumeOptions {
+            $($(#[$doc])*
+            #[must_use]
+            pub fn $name(mut self, $name: $value) -> Self {
+                self.$field = self.$field.$name($name);
+                self
+            })*
+        }
+    };
+}
+
+forward! {
+    /// Whether the jobs of each stream run one at a time and in order, which is the default.
+    create.order: StreamConsumerOrder,
+    /// Whether a new consumer begins with the oldest record that is kept, which is the default, or after the latest.
+    create.start: StreamConsumerStart,
+    /// A new consumer begins with the first record that was stored at or after this time, instead of `start`.
+    create.since: SystemTime,
+    /// Only records of these types make a job, unless there are none.
+    create.types: impl IntoIterator<Item = impl Into<String>>,
+    /// Records of these types make no job.
+    create.except_types: impl IntoIterator<Item = impl Into<String>>,
+    /// Only records whose type starts with this make a job.
+    create.type_prefix: impl Into<String>,
+    /// The broker stops reading while the queue has this many unfinished jobs. The default is 10,000.
+    create.window: u32,
+    /// Handlers that run at a time, as in [`ConsumeOptions::concurrency`].
+    consume.concurrency: u32,
+    /// Time for which a job is reserved, as in [`ConsumeOptions::reservation`].
+    consume.reservation: Duration,
+    /// The time limit of a handler, as in [`ConsumeOptions::timeout`]. The default, zero, sets no limit.
+    consume.timeout: Duration,
+}
+
+impl StreamClient {
+    /// Hands the records of the streams that match a selector to a handler, as jobs of a queue. It creates the queue's
+    /// consumer unless that exists, so replicas that make the same call share the records, and continue where they
+    /// stopped. Closing the result leaves the consumer and its position in the broker.
+    ///
+    /// A job has its record's body, attachment and headers. The broker adds `fitz-stream` (the route), `fitz-offset`,
+    /// `fitz-time` and, if the record has them, `fitz-type` and `fitz-metadata` (base64). Metadata above 2 KiB is
+    /// replaced by `fitz-metadata-size`.
+    ///
+    /// For other options, call [`create_consumer`](Self::create_consumer) and [`QueueClient::consume`].
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad selector, queue or option, in which case nothing is created.
+    /// `stream.consumer_conflict` if the queue has a consumer with another selector, filter or order, or the error of a
+    /// request.
+    pub async fn consume<F>(
+        &self,
+        selector: impl AsRef<str>,
+        queue: impl AsRef<str>,
+        handler: impl QueueHandler<F>,
+        options: StreamConsumeOptions,
+    ) -> Result<QueueConsumer, Error>
+    where
+        F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
+    {
+        let (engine, selector, queue) = (self.0.engine(), selector.as_ref(), queue.as_ref());
+        checked(operation::STREAM_CREATE_CONSUMER, selector, || {
+            encode_route(&routes::QUEUE, queue.to_owned())?;
+            options.consume.check(queue)
+        })?;
+        let until = engine.clock().now().saturating_add(engine.options.request_timeout);
+        let mut failures = 0_u32;
+        // Creating a consumer again changes nothing, so the request is resent whatever its outcome.
+        while let Err(error) = self.create_consumer(queue, selector, options.create.clone()).await {
+            if !error.passes() || error.code() == Code::ProtocolViolation || engine.clock().now() >= until {
+                return Err(error);
+            }
+            let paused = engine.pause(engine.delay(RETRY_BACKOFF, failures)).await;
+            paused.map_err(|error| error.named(operation::STREAM_CREATE_CONSUMER, selector))?;
+            failures = failures.saturating_add(1);
+        }
+        QueueClient(Arc::clone(&self.0)).consume(queue, handler, options.consume.attachments(true)).await
+    }
+}

@@ -1,0 +1,195 @@
+//! The deadline, the renewals and the end of something that a client holds for a time: a lease or a held key.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::sync::Notify;
+
+use super::engine::Engine;
+use super::session::Session;
+use crate::base::clock::Once;
+use crate::base::error::Error;
+use crate::base::expiry::{expiry, margin};
+use crate::base::mutex::lock;
+use crate::generated::defaults::{RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF};
+use crate::generated::errors::Outcome;
+use crate::generated::names::LeaseState;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Times {
+    pub ttl: Duration,
+    pub deadline: Duration,
+    /// When the next renewal is due.
+    pub renewal: Duration,
+    failures: u32, // of renewals in a row
+}
+
+impl Times {
+    /// Returns the times after a request that was sent at that instant has succeeded (L-95, L-96).
+    fn after(engine: &Engine, sent: Duration, ttl: Duration) -> Self {
+        let renewal = sent + engine.spread(ttl / RENEW_FRACTION, RENEW_JITTER);
+        Self { ttl, deadline: expiry(sent, ttl), renewal, failures: 0 }
+    }
+}
+
+/// How a tenure has ended.
+#[derive(Clone)]
+pub(crate) struct End {
+    pub lost: Option<Error>, // None: it was released
+    /// After how long RELEASE is sent, if it is.
+    pub release: Option<Duration>,
+}
+
+pub(crate) struct Tenure {
+    pub engine: Arc<Engine>,
+    /// The session that it ends with, unless it outlasts sessions.
+    session: Option<Arc<Session>>,
+    /// Makes the error of a loss at the deadline.
+    expired: Box<dyn Fn() -> Error + Send + Sync>,
+    times: Mutex<Times>,
+    /// The times have changed.
+    moved: Notify,
+    pub end: Once<End>,
+    /// Happens when the broker has answered the release, or will not.
+    pub freed: Once<Result<(), Error>>,
+}
+
+impl Tenure {
+    /// Begins with a request that was sent at that instant and has succeeded.
+    pub fn new(
+        engine: &Arc<Engine>,
+        session: Option<Arc<Session>>,
+        sent: Duration,
+        ttl: Duration,
+        expired: impl Fn() -> Error + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            engine: Arc::clone(engine),
+            session,
+            expired: Box::new(expired),
+            times: Mutex::new(Times::after(engine, sent, ttl)),
+            moved: Notify::new(),
+            end: Once::new(),
+            freed: Once::new(),
+        }
+    }
+
+    pub fn times(&self) -> Times {
+        *lock(&self.times)
+    }
+
+    fn change_times(&self, change: impl FnOnce(&mut Times)) {
+        change(&mut lock(&self.times));
+        self.moved.notify_waiters();
+    }
+
+    fn now(&self) -> Duration {
+        self.engine.clock().now()
+    }
+
+    /// Waits until it has ended. Each waiter has its own timer and reads the clock whenever it is polled, so that it
+    /// depends on no other task (L-96, L-104).
+    pub async fn ended(&self) -> End {
+        let mut timed = pin!(async {
+            loop {
+                let moved = self.moved.notified();
+                let silence = self.session.as_ref().map_or(Duration::MAX, |session| session.deadline());
+                let deadline = self.times().deadline.min(silence);
+                let has_timers = tokio::runtime::Handle::try_current().is_ok();
+                tokio::select! {
+                    biased;
+                    end = self.end.wait() => return end,
+                    () = self.engine.clock().sleep_until(deadline), if has_timers => self.look(),
+                    () = moved => {}
+                }
+            }
+        });
+        poll_fn(|context| {
+            self.look();
+            self.end.get().map_or_else(|| timed.as_mut().poll(context), Poll::Ready)
+        })
+        .await
+    }
+
+    /// Runs a renewal, and moves the times by its result. A failure does not end the tenure, the deadline does, unless
+    /// `lost_by` returns a loss for it (L-97).
+    pub async fn renew<T>(
+        &self,
+        ttl: Duration,
+        request: impl Future<Output = Result<T, Error>>,
+        lost_by: impl FnOnce(&Error) -> Option<Error>,
+    ) -> Result<T, Error> {
+        let (sent, before) = (self.now(), self.times().deadline);
+        self.change_times(|times| times.deadline = before.min(expiry(sent, ttl))); // a shorter ttl counts at once
+        let result = request.await;
+        self.look();
+        if self.end.happened() {
+            return result; // a late answer changes nothing
+        }
+        let Err(error) = &result else {
+            self.change_times(|times| *times = Times::after(&self.engine, sent, ttl));
+            return result;
+        };
+        if let Some(lost) = lost_by(error) {
+            self.lose(lost);
+            return result;
+        }
+        self.change_times(|times| {
+            if error.outcome() == Some(Outcome::Rejected) {
+                times.deadline = before; // the broker has not changed it
+            }
+            times.renewal = self.now() + self.engine.delay(RETRY_BACKOFF, times.failures);
+            times.failures += 1;
+        });
+        result
+    }
+
+    /// Ends a tenure that is over although no timer has fired yet (L-104): its deadline has passed, or the broker may
+    /// have ended its session.
+    pub fn look(&self) {
+        if self.end.happened() {
+            return;
+        }
+        if let Some(session) = &self.session {
+            session.look();
+        }
+        let Times { deadline, ttl, .. } = self.times();
+        if self.now() >= deadline {
+            // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline.
+            // The margin is the program's, to end its work before others begin.
+            self.end.set(End { lost: Some((self.expired)()), release: Some(margin(ttl)) });
+        }
+    }
+
+    /// Ends a tenure that the broker has ended already.
+    pub fn lose(&self, lost: Error) {
+        self.end.set(End { lost: Some(lost), release: None });
+    }
+
+    /// Ends the tenure with a release. It counts as lost if there is an error, because the program has not asked for it.
+    pub fn release(&self, lost: Option<Error>) {
+        self.end.set(End { lost, release: Some(Duration::ZERO) });
+    }
+
+    pub fn state(&self) -> LeaseState {
+        self.look();
+        match self.end.get() {
+            None => LeaseState::Held,
+            Some(End { lost: None, .. }) => LeaseState::Released,
+            Some(_) => LeaseState::Lost,
+        }
+    }
+
+    /// The time until the deadline, which is zero after the end.
+    pub fn remaining(&self) -> Duration {
+        if self.state() == LeaseState::Held { self.times().deadline.saturating_sub(self.now()) } else { Duration::ZERO }
+    }
+
+    pub fn lost(&self) -> Option<Error> {
+        self.look();
+        self.end.get().and_then(|end| end.lost)
+    }
+}

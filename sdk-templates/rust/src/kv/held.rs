@@ -1,0 +1,203 @@
+//! Keys that a client holds, for leader election and service discovery.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use super::client::KvClient;
+use super::entry::check_sizes;
+use super::holding::{Holding, Holds};
+use crate::base::clock::Finally;
+use crate::base::codec::Record;
+use crate::base::error::{Error, closed, invalid};
+use crate::base::operation::Request;
+use crate::core::engine::Open;
+use crate::core::method::whole_millis;
+use crate::core::options::{check_range, options};
+use crate::core::tenure::Tenure;
+use crate::generated::bounds::KV_HOLD_MS_MAX;
+use crate::generated::kv::{KvHoldRequest, KvReleaseRequest};
+use crate::generated::names::LeaseState;
+
+/// The options of [`KvClient::hold`].
+#[derive(Clone, Debug, Default)]
+pub struct HoldOptions {
+    wait: Option<Duration>,
+}
+
+options!(HoldOptions {
+    /// How long to wait for the key to be absent. Zero tries once. By default the call waits until it is dropped.
+    wait: impl Into<Option<Duration>>,
+});
+
+impl KvClient {
+    /// Waits until a key is absent, inserts it, and keeps it alive until the result is released or dropped. Unlike a
+    /// lease, the key outlasts reconnects, restarts and failovers that are shorter than its remaining time. If this
+    /// process dies, the broker deletes the key after the ttl, which is rounded up to milliseconds and ranges from one
+    /// second to an hour (`kv_hold_ms_max`).
+    ///
+    /// Dropping the future cancels the call, and releases a key that was just granted.
+    ///
+    /// # Errors
+    ///
+    /// `kv.key_exists` when the wait is over, `config.invalid` for a bad route or ttl or a value that does not fit one
+    /// record, `conn.unsupported` if the broker lacks the capability `kv_control`, or the error of a request.
+    pub async fn hold(
+        &self,
+        route: impl AsRef<str>,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        ttl: Duration,
+        options: HoldOptions,
+    ) -> Result<HeldKey, Error> {
+        let (engine, route) = (self.0.engine(), route.as_ref());
+        let request = KvHoldRequest {
+            route: route.to_owned(),
+            key: key.as_ref().to_vec(),
+            value: value.as_ref().to_vec(),
+            ttl: whole_millis(ttl),
+            ..Default::default()
+        };
+        let run = async {
+            KvHoldRequest::check(route).map_err(invalid)?;
+            check_range("ttl", ttl, Duration::from_secs(1), Duration::from_millis(KV_HOLD_MS_MAX))?;
+            check_sizes(route, &request.key, &request.value)?;
+            request.encode().map_err(invalid)?;
+            let (running, (granted, result)) = (engine.state::<Holds>().running.subscribe(), oneshot::channel());
+            let task = hold(Arc::clone(&self.0), request, options.wait.unwrap_or(Duration::MAX), granted);
+            engine.spawn(task, move || _ = &running);
+            result.await.map_err(|_| closed())?
+        };
+        engine.operation(KvHoldRequest::NAME, route, run).await
+    }
+}
+
+/// Takes a key for a caller that may leave at any moment, and keeps it.
+async fn hold(
+    client: Arc<Open>,
+    request: KvHoldRequest,
+    wait: Duration,
+    mut granted: oneshot::Sender<Result<HeldKey, Error>>,
+) {
+    let (engine, route, key) = (Arc::clone(client.engine()), request.route.clone(), request.key.clone());
+    let mut holding = Holding::new(&engine, request);
+    let taken = tokio::select! {
+        biased;
+        () = granted.closed() => Err(closed()), // nobody reads it
+        reason = engine.closed.wait() => Err(reason),
+        taken = holding.take(wait) => taken,
+    };
+    match taken {
+        Ok((version, tenure)) => {
+            let tenure = Arc::new(tenure);
+            let _freed = Finally(|| _ = tenure.freed.set(Err(closed()))); // if the runtime shuts down
+            let owner = Owner { route, key, version, tenure: Arc::clone(&tenure), _client: client };
+            drop(granted.send(Ok(HeldKey(Arc::new(owner))))); // a handle that nobody takes releases the key
+            tenure.freed.set(holding.keep(&tenure).await);
+        }
+        Err(error) => {
+            drop((client, granted.send(Err(error))));
+            holding.abandon().await;
+        }
+    }
+}
+
+/// A key that this client holds. It is extended automatically until it is released or lost. A clone is the same hold;
+/// dropping the last one releases it in the background, and so does closing the client.
+#[derive(Clone)]
+#[must_use = "a held key is released when it is dropped"]
+pub struct HeldKey(Arc<Owner>);
+
+/// What all clones of a held key share.
+struct Owner {
+    route: String,
+    key: Vec<u8>,
+    version: u64,
+    tenure: Arc<Tenure>,
+    _client: Arc<Open>, // it lives as long as its held keys
+}
+
+impl Drop for Owner {
+    fn drop(&mut self) {
+        self.tenure.release(None);
+    }
+}
+
+impl HeldKey {
+    /// The keyspace.
+    #[must_use]
+    pub fn route(&self) -> &str {
+        &self.0.route
+    }
+
+    /// The key.
+    #[must_use]
+    pub fn key(&self) -> &[u8] {
+        &self.0.key
+    }
+
+    /// The key's version, which is the fencing token: it rises with every holder, also over restarts. Pass it to
+    /// [`Commit::check`](crate::Commit::check) to write only while the key is held.
+    #[must_use]
+    pub fn version(&self) -> u64 {
+        self.0.version
+    }
+
+    /// Whether the key is held, was released or is lost.
+    #[must_use]
+    pub fn state(&self) -> LeaseState {
+        self.0.tenure.state()
+    }
+
+    /// Time until the key is lost unless it is extended.
+    #[must_use]
+    pub fn remaining(&self) -> Duration {
+        self.0.tenure.remaining()
+    }
+
+    /// The error `kv.hold_lost`, whose message says why the key was lost, or None if it was not.
+    #[must_use]
+    pub fn lost(&self) -> Option<Error> {
+        self.0.tenure.lost()
+    }
+
+    /// Waits until the hold has ended, and returns how it was lost, or None if it was released. A loss comes before the
+    /// broker can let the key expire, and never waits for the network. A write by another client is noticed at the next
+    /// extension. Any number of tasks can wait, also without the handle.
+    pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
+        let tenure = Arc::clone(&self.0.tenure);
+        async move { tenure.ended().await.lost }
+    }
+
+    /// Ends the hold at once, and waits until the broker has deleted the key. The release continues if the future is
+    /// dropped, and a further call returns the same result.
+    ///
+    /// # Errors
+    ///
+    /// `kv.hold_lost` if the key was lost, or the error of the request. The broker deletes the key at the latest when
+    /// its ttl is over.
+    pub async fn release(&self) -> Result<(), Error> {
+        let tenure = &self.0.tenure;
+        let run = async {
+            tenure.look();
+            tenure.release(None);
+            match tenure.lost() {
+                Some(lost) => Err(lost),
+                None => tenure.freed.wait().await,
+            }
+        };
+        tenure.engine.operation(KvReleaseRequest::NAME, self.route(), run).await
+    }
+}
+
+impl fmt::Debug for HeldKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("HeldKey")
+            .field("route", &self.route())
+            .field("key", &String::from_utf8_lossy(self.key()))
+            .field("version", &self.version())
+            .finish()
+    }
+}

@@ -1,0 +1,229 @@
+//! The task that takes a key, keeps it alive and releases it (K-39). None of that waits for the program.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+use crate::base::clock::random;
+use crate::base::error::{Error, failure};
+use crate::base::expiry::expiry;
+use crate::base::mutex::lock;
+use crate::base::operation::Request;
+use crate::core::engine::Engine;
+use crate::core::method::whole_millis;
+use crate::core::service::Service;
+use crate::core::session::Session;
+use crate::core::session_requests::Follow;
+use crate::core::tenure::Tenure;
+use crate::durable::writing::writer_wait;
+use crate::generated::bounds::KV_WAIT_MS_MAX;
+use crate::generated::defaults::{LOST_MARGIN_MIN, RETRY_BACKOFF};
+use crate::generated::errors::{Code, Outcome};
+use crate::generated::kv::{KvExtendRequest, KvHoldRequest, KvReleaseRequest};
+
+/// The holds of a client.
+pub(crate) struct Holds {
+    /// The task of each has a receiver until its key is released, for which a close waits.
+    pub running: watch::Sender<()>,
+}
+
+impl Holds {
+    pub fn new() -> Self {
+        Self { running: watch::Sender::new(()) }
+    }
+}
+
+impl Service for Holds {}
+
+/// One call of `hold`, from its first request to its release.
+pub(super) struct Holding {
+    engine: Arc<Engine>,
+    request: KvHoldRequest,
+    /// The broker may have granted the key to the request's holder.
+    may_hold: bool,
+    /// The error of the latest extension, if it has failed.
+    failed: Arc<Mutex<Option<Error>>>,
+}
+
+fn new_holder() -> [u8; 16] {
+    (u128::from(random()) << u64::BITS | u128::from(random())).to_be_bytes()
+}
+
+fn lost(route: &str, why: &str, cause: Option<Error>) -> Error {
+    let error = match cause {
+        Some(cause) => failure(Code::KvHoldLost, format!("{why}: {cause}")).because(cause),
+        None => failure(Code::KvHoldLost, why),
+    };
+    error.named(KvHoldRequest::NAME, route)
+}
+
+fn is_transient(error: &Error) -> bool {
+    error.is_unsent() || error.passes() && error.code() != Code::ProtocolViolation
+}
+
+/// Returns the latest session, also one that drains, or waits for the next one.
+async fn live_session(engine: &Engine) -> Arc<Session> {
+    match engine.latest().filter(|session| !session.is_over()) {
+        Some(session) => session,
+        None => engine.next_session().await,
+    }
+}
+
+impl Holding {
+    pub fn new(engine: &Arc<Engine>, request: KvHoldRequest) -> Self {
+        let request = KvHoldRequest { holder: new_holder(), ..request };
+        Self { engine: Arc::clone(engine), request, may_hold: false, failed: Arc::default() }
+    }
+
+    fn ttl(&self) -> Duration {
+        Duration::from_millis(self.request.ttl)
+    }
+
+    fn extension(&self) -> KvExtendRequest {
+        let KvHoldRequest { route, key, holder, .. } = &self.request;
+        KvExtendRequest { route: route.clone(), key: key.clone(), holder: *holder, ..Default::default() }
+    }
+
+    /// Asks for the key until it is granted or the wait is over, and returns its version.
+    pub async fn take(&mut self, wait: Duration) -> Result<(u64, Tenure), Error> {
+        let engine = Arc::clone(&self.engine);
+        let began = engine.clock().now();
+        let rest = || wait.saturating_sub(engine.clock().now().saturating_sub(began));
+        let (mut left, mut failures) = (wait, 0_u32);
+        loop {
+            let session = engine.ready(0, rest()).await?;
+            left = left.min(rest());
+            let step = left.min(Duration::from_millis(KV_WAIT_MS_MAX));
+            let error = match self.ask(&session, step).await {
+                Ok(granted) => return Ok(granted),
+                Err(error) => error,
+            };
+            match error.code() {
+                _ if error.is_unsent() => continue,
+                Code::KvKeyExists if left > step => {
+                    left -= step;
+                    failures = 0;
+                    continue;
+                }
+                Code::KvHoldLost => {
+                    self.request.holder = new_holder();
+                    self.may_hold = false;
+                }
+                _ if is_transient(&error) => {}
+                _ => return Err(error),
+            }
+            if rest().is_zero() {
+                return Err(error);
+            }
+            engine.pause(engine.delay(RETRY_BACKOFF, failures).min(rest())).await?;
+            failures = failures.saturating_add(1);
+        }
+    }
+
+    /// Sends one HOLD, and confirms a grant whose time is not known (L-95).
+    async fn ask(&mut self, session: &Arc<Session>, wait: Duration) -> Result<(u64, Tenure), Error> {
+        session.require(self.request.needs())?;
+        self.request.wait = u32::try_from(whole_millis(wait)).unwrap_or(u32::MAX);
+        let resent = std::mem::replace(&mut self.may_hold, true);
+        let (clock, ttl) = (self.engine.clock(), self.ttl());
+        let mut sent = clock.now();
+        let follow = if wait.is_zero() { Follow::Plain } else { Follow::LongPoll };
+        let reply = async { session.submit(&self.request, follow).await?.reply::<KvHoldRequest>(wait).await }.await;
+        if reply.as_ref().is_err_and(|error| error.is_unsent() || error.outcome() == Some(Outcome::Rejected)) {
+            self.may_hold = resent;
+        }
+        let version = reply?.version;
+        // The broker does not announce that it parks a HOLD. Counting from the send is safe either way, and after a
+        // prompt reply it costs the holder next to nothing.
+        if resent || clock.now().saturating_sub(sent) >= LOST_MARGIN_MIN {
+            sent = clock.now();
+            session.exchange(&self.extension()).await?;
+        }
+        if clock.now() >= expiry(sent, ttl) {
+            return Err(failure(Code::RequestTimeout, "the key was granted, but the reply took longer than its ttl"));
+        }
+        let (route, failed) = (self.request.route.clone(), Arc::clone(&self.failed));
+        let expired = move || lost(&route, "no extension was confirmed before the deadline", lock(&failed).clone());
+        Ok((version, Tenure::new(&self.engine, None, sent, ttl, expired)))
+    }
+
+    /// Extends the key until its tenure ends, and then releases it.
+    pub async fn keep(&self, tenure: &Tenure) -> Result<(), Error> {
+        let (engine, route) = (&self.engine, &self.request.route);
+        tokio::select! {
+            biased;
+            _ = tenure.ended() => {}
+            () = engine.closing.wait() => tenure.release(Some(lost(route, "the client was closed", None))),
+            () = self.extend_on(tenure) => {}
+        }
+        let Some(delay) = tenure.ended().await.release else { return Ok(()) };
+        engine.clock().at_most(delay, engine.closing.wait()).await;
+        self.release().await
+    }
+
+    /// Sends EXTEND whenever it is due, and at once in a new session.
+    async fn extend_on(&self, tenure: &Tenure) {
+        let (extension, route) = (self.extension(), &self.request.route);
+        let lost_by = |error: &Error| match error.code() {
+            Code::KvHoldLost => Some(error.clone()),
+            Code::KvUnauthorized => Some(lost(route, "the client may not extend the key", Some(error.clone()))),
+            _ => None,
+        };
+        let mut session = live_session(&self.engine).await;
+        while !tenure.end.happened() {
+            tokio::select! {
+                biased;
+                _ = session.ended.wait() => session = self.engine.next_session().await,
+                () = self.engine.clock().sleep_until(tenure.times().renewal) => {}
+            }
+            let extend = async {
+                session.require(extension.needs())?;
+                session.exchange(&extension).await
+            };
+            let result = tenure.renew(self.ttl(), extend, lost_by).await;
+            *lock(&self.failed) = result.err();
+        }
+    }
+
+    /// Releases a key that may have been granted to a call that has failed or was cancelled. If that fails too, the
+    /// broker removes the key after its ttl.
+    pub async fn abandon(&self) {
+        if self.may_hold {
+            let _ = self.release().await;
+        }
+    }
+
+    /// Sends RELEASE, and resends it after transient errors until the request timeout.
+    async fn release(&self) -> Result<(), Error> {
+        let (engine, KvExtendRequest { route, key, holder, .. }) = (&self.engine, self.extension());
+        let request = KvReleaseRequest { route, key, holder, wait: writer_wait(engine), ..Default::default() };
+        let release = async {
+            let (mut failures, mut may_be_released) = (0_u32, false);
+            loop {
+                let session = live_session(engine).await;
+                session.require(request.needs())?;
+                let reply = async {
+                    session.start(&request, Follow::Background)?.reply_without_timeout::<KvReleaseRequest>().await
+                };
+                match reply.await {
+                    Ok(reply) if reply.released || may_be_released => return Ok(()),
+                    Ok(_) => {
+                        return Err(lost(
+                            &request.route,
+                            "the key had expired, or another client had written it",
+                            None,
+                        ));
+                    }
+                    Err(error) if error.is_unsent() => continue,
+                    Err(error) if is_transient(&error) => may_be_released |= error.outcome() != Some(Outcome::Rejected),
+                    Err(error) => return Err(error),
+                }
+                engine.clock().at_most(engine.delay(RETRY_BACKOFF, failures), session.ended.wait()).await;
+                failures = failures.saturating_add(1);
+            }
+        };
+        let late = || Err(failure(Code::RequestTimeout, "the release was not confirmed in time"));
+        engine.clock().at_most(engine.options.request_timeout, engine.while_open(release)).await.unwrap_or_else(late)
+    }
+}

@@ -1,0 +1,183 @@
+//! Follows the keys of a prefix: by their changes (K-37), or by rereading them if the broker cannot tell those (K-34).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::client::{KvChange, KvClient, KvPair, ScanOptions};
+use crate::base::channel::Output;
+use crate::base::error::{Error, closed, failure, invalid, subscription_lost};
+use crate::base::operation::Request;
+use crate::core::engine::Engine;
+use crate::core::subscription::subscribe;
+use crate::generated::bounds::{KV_WAIT_MS_MAX, OBS_VIEW_ITEMS_MAX};
+use crate::generated::errors::Code;
+use crate::generated::kv::{KvChangesReply, KvChangesRequest, KvSubscribeRequest};
+use crate::generated::names::{SubscriptionLostReason, operation};
+use crate::generated::session::capability;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::bodies::{Files, whole_body};
+
+type Value = (Vec<u8>, Option<Attachment>);
+type Values = BTreeMap<Vec<u8>, Value>;
+
+pub(super) struct Watch {
+    kv: KvClient,
+    route: String,
+    prefix: Vec<u8>,
+    out: Output<Vec<KvChange>>,
+    /// What the reader has been told. None: nothing yet.
+    view: Option<Values>,
+}
+
+impl Watch {
+    pub fn new(kv: KvClient, route: String, prefix: Vec<u8>, out: Output<Vec<KvChange>>) -> Self {
+        Self { kv, route, prefix, out, view: None }
+    }
+
+    fn engine(&self) -> &Arc<Engine> {
+        self.kv.0.engine()
+    }
+
+    fn has_changes(&self) -> bool {
+        self.engine().latest().is_some_and(|session| session.can(capability::KV_CONTROL))
+    }
+
+    /// Hands the differences to the reader, until an error.
+    pub async fn run(mut self) -> Result<(), Error> {
+        let checked = KvChangesRequest::check(&self.route).map_err(invalid).and_then(|()| self.engine().refused());
+        checked.map_err(|error| error.named(operation::KV_SUBSCRIBE, &self.route))?;
+        if self.has_changes() {
+            match self.follow_changes().await {
+                // A broker without the capability has taken over, as during an upgrade.
+                Err(error) if error.code() == Code::ConnUnsupported && !self.has_changes() => {}
+                // The watch ends with its client as a subscription does.
+                Err(error) if error.code() == Code::ConnClosed => {
+                    return Err(subscription_lost(&self.route, SubscriptionLostReason::ClientClosed, 0, Some(error)));
+                }
+                result => return result,
+            }
+        }
+        self.follow_hints().await
+    }
+
+    async fn follow_hints(&mut self) -> Result<(), Error> {
+        let request = KvSubscribeRequest { pattern: self.route.clone(), ..Default::default() };
+        let mut hints = subscribe(&self.kv.0, request, None).await?;
+        self.reread().await?;
+        while let Some(hint) = hints.next().await {
+            hint?;
+            self.reread().await?;
+        }
+        Ok(())
+    }
+
+    async fn follow_changes(&mut self) -> Result<(), Error> {
+        let (engine, wait) = (Arc::clone(self.engine()), Duration::from_millis(KV_WAIT_MS_MAX));
+        let mut request = KvChangesRequest {
+            route: self.route.clone(),
+            prefix: self.prefix.clone(),
+            wait: u32::try_from(KV_WAIT_MS_MAX).unwrap_or(u32::MAX),
+            ..Default::default()
+        };
+        loop {
+            let mut reply = engine.persist(|| engine.ask_as(KvChangesRequest::NAME, &request, wait, 0)).await?;
+            request.cursor = std::mem::take(&mut reply.cursor);
+            if reply.reset || self.view.is_none() {
+                self.reread().await?;
+                continue;
+            }
+            match self.with_values(reply).await {
+                Ok(states) => self.apply(states).await?,
+                // A large value is gone, because its key has been written again. A view keeps its values.
+                Err(error) if error.code() == Code::AttachmentNotFound => self.reread().await?,
+                Err(error) => return Err(error.named(KvChangesRequest::NAME, &self.route)),
+            }
+        }
+    }
+
+    /// Returns the states of a reply's keys, after fetching their large values.
+    async fn with_values(&self, reply: KvChangesReply) -> Result<Vec<(Vec<u8>, Option<Value>)>, Error> {
+        let mut states: Vec<_> = reply.removed.into_iter().map(|named| (named.key, None)).collect();
+        for (index, mut pair) in reply.pairs.into_iter().enumerate() {
+            let files = Files::of(reply.files.as_ref(), index);
+            if files.body.is_some() {
+                let (engine, route) = (Arc::clone(self.engine()), self.route.clone());
+                let fetch = async move { engine.persist(|| whole_body(&engine, &route, Vec::new(), files)).await };
+                // A read that is given up must not leave a transfer open, for which a client that drains would wait.
+                pair.value = self.engine().apart(fetch).await.ok_or_else(closed)??;
+            }
+            states.push((pair.key, Some((pair.value, files.attachment))));
+        }
+        Ok(states)
+    }
+
+    /// Changes the view, at a cost that depends only on the number of changed keys.
+    async fn apply(&mut self, states: Vec<(Vec<u8>, Option<Value>)>) -> Result<(), Error> {
+        let view = self.view.get_or_insert_default();
+        let mut changes = Vec::new();
+        for (key, now) in states {
+            if view.get(&key) == now.as_ref() {
+                continue;
+            }
+            changes.push(change(&key, now.as_ref()));
+            match now {
+                Some(value) => view.insert(key, value),
+                None => view.remove(&key),
+            };
+        }
+        check_size(view).map_err(|error| error.named(KvChangesRequest::NAME, &self.route))?;
+        self.give(changes, false).await;
+        Ok(())
+    }
+
+    /// Replaces the view by a scan.
+    async fn reread(&mut self) -> Result<(), Error> {
+        let now = self.engine().persist(|| self.load()).await?;
+        let is_first = self.view.is_none();
+        let before = self.view.take().unwrap_or_default();
+        let written = now.iter().filter(|(key, value)| before.get(*key) != Some(value)).map(|(key, _)| key);
+        let keys = written.chain(before.keys().filter(|key| !now.contains_key(*key)));
+        let changes = keys.map(|key| change(key, now.get(key))).collect();
+        drop(before);
+        self.view = Some(now);
+        self.give(changes, is_first).await;
+        Ok(())
+    }
+
+    /// Yields differences in key order. Only the first item may be empty.
+    async fn give(&self, mut changes: Vec<KvChange>, is_first: bool) {
+        if is_first || !changes.is_empty() {
+            changes.sort_by(|a, b| a.key.cmp(&b.key));
+            self.out.give(changes).await;
+        }
+    }
+
+    /// Reads all keys of the prefix.
+    async fn load(&self) -> Result<Values, Error> {
+        let mut pairs = self.kv.scan(&self.route, ScanOptions::default().prefix(self.prefix.clone()));
+        let load = async move {
+            let mut values = Values::new();
+            while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
+                values.insert(key, (value, attachment));
+                check_size(&values)?;
+            }
+            Ok::<_, Error>(values)
+        };
+        // A read that is given up must not leave a view open, for which a client that drains would wait.
+        let loaded = self.engine().apart(load).await.ok_or_else(closed).and_then(|result| result);
+        loaded.map_err(|error| error.named(operation::KV_VIEW, &self.route))
+    }
+}
+
+fn check_size(view: &Values) -> Result<(), Error> {
+    if view.len() as u64 > OBS_VIEW_ITEMS_MAX {
+        return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
+    }
+    Ok(())
+}
+
+fn change(key: &[u8], now: Option<&Value>) -> KvChange {
+    let (value, attachment) = now.cloned().unzip();
+    KvChange { key: key.to_vec(), value, attachment: attachment.flatten() }
+}
