@@ -68,7 +68,8 @@ impl Held {
         };
         drop(extensions); // who waits for one sees that the lease has ended
         if end.lost.is_some() {
-            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _)); // here it delays no other loss (L-96)
+            // Here it delays no other loss (L-96).
+            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _));
         }
         let engine = &self.session.engine;
         let result = match end.release {

@@ -165,8 +165,8 @@ impl Commit {
         })
     }
 
-    /// Adds a number to a key, as [`KvClient::increment`](crate::KvClient::increment) does. The part's result is the new
-    /// value in two's complement: read it with `result as i64` if it can be negative.
+    /// Adds a number to a key, as [`KvClient::increment`](crate::KvClient::increment) does. The part's result is the
+    /// new value in two's complement: read it with `result as i64` if it can be negative.
     #[must_use]
     pub fn increment(
         self,

@@ -169,7 +169,7 @@ impl Tenure {
         self.end.set(End { lost: Some(lost), release: None });
     }
 
-    /// Ends the tenure with a release. It counts as lost if there is an error, because the program has not asked for it.
+    /// Ends the tenure with a release. With an error it counts as lost, because the program has not asked for that.
     pub fn release(&self, lost: Option<Error>) {
         self.end.set(End { lost, release: Some(Duration::ZERO) });
     }

@@ -52,7 +52,7 @@ pub(crate) async fn write_once<R: Operation>(session: &Arc<Session>, request: &R
     session.submit(request, Follow::Plain).await?.reply::<R>(Duration::ZERO).await
 }
 
-/// Sends the request of a generated method that writes a key. It is resent only while it is known to have had no effect.
+/// Sends the request of a generated method that writes a key. It is resent only if it has had no effect.
 pub(crate) async fn ask_to_write<R: Operation>(
     client: &Open,
     name: &'static str,

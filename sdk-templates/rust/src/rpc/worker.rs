@@ -20,7 +20,7 @@ use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::durable::headers::decode_headers;
 use crate::durable::propagation::extract;
-use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
+use crate::generated::bounds::{RPC_BUDGET_MS_MAX, RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
 use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
@@ -375,9 +375,10 @@ impl Worker {
     /// Runs the handler for a call.
     pub fn handle(self: &Arc<Self>, call: RpcInvoke, invocation: Arc<Invocation>, place: OwnedSemaphorePermit) {
         let RpcInvoke { route, body, ext, files, headers, .. } = call;
-        let headers = decode_headers(headers);
         let Files { body: large, attachment } = Files::of(files.as_ref(), 0);
-        let budget = ext.map(|ext| Duration::from_millis(ext.budget.into()));
+        // Headers need a budget before them, and the largest one then stands for none (P-28).
+        let budget = ext.map(|ext| u64::from(ext.budget)).filter(|&ms| headers.is_none() || ms != RPC_BUDGET_MS_MAX);
+        let (budget, headers) = (budget.map(Duration::from_millis), decode_headers(headers));
         let request =
             RpcRequest { route: route.clone(), body, headers, budget, attachment, invocation: Arc::clone(&invocation) };
         let running = Running { worker: Arc::clone(self), invocation, route, place: Some(place), result: None };

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{
-    CallOptions, Client, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions,
-    QueueEntry, QueueMessage, ReadOptions, ReceiveOptions, RpcRequest, SendOptions, ServeOptions, SetOptions,
-    StreamDeleteOptions, StreamEntry, WriteOptions,
+    CallOptions, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions, QueueEntry,
+    QueueMessage, ReadOptions, ReceiveOptions, RpcRequest, SendOptions, ServeOptions, SetOptions, StreamDeleteOptions,
+    StreamEntry, WriteOptions,
 };
 use futures_util::future::{join_all, try_join_all};
 use futures_util::{FutureExt, StreamExt, TryStreamExt};

@@ -90,6 +90,18 @@ async fn the_hooks_trace_a_call_unless_it_is_at_a_limit() {
     assert_eq!(*extracted.lock().unwrap(), [true, false, false]);
 }
 
+/// P-28.
+#[tokio::test]
+async fn headers_give_no_budget_to_a_call_without_a_timeout() {
+    with_client(traced(), &[], async |client| {
+        let answer = |request: RpcRequest| async move { Ok(format!("{:?} {}", request.budget, request.headers.len())) };
+        let _worker = client.rpc().serve(CALLS, answer, ServeOptions::default()).await.unwrap();
+        let mut frames = client.rpc().stream(CALLS, "", CallOptions::default());
+        assert_eq!(frames.next().await.unwrap().unwrap(), b"None 1");
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn the_broker_in_memory_serves_a_traced_client_and_rejects_what_it_lacks() {
     let clock = ManualClock::default();

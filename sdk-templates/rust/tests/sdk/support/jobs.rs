@@ -1,10 +1,9 @@
-//! What the tests of queues share.
+//! What the tests with a real broker share.
 
 use std::time::Duration;
 
 use fitzwire::testing::BrokerProcess;
-use fitzwire::{Client, ConnectOptions};
-use fitzwire::{Client, PeekOptions, QueueMessageInfo};
+use fitzwire::{Client, ConnectOptions, PeekOptions, QueueMessageInfo};
 use futures_util::TryStreamExt;
 
 use super::child;
