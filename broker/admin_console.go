@@ -19,7 +19,7 @@ func (in *instance) console() admin.Console {
 
 // inspected returns the domains in which sessions hold something, the most contended things first.
 func (in *instance) inspected() []domain.Inspected {
-	all := []domain.Inspected{in.kv, in.stream, in.rpc, in.queue, in.lease, in.notice, in.schedule}
+	all := []domain.Inspected{in.kv, in.stream, in.rpc, in.queue, in.lease, in.notice, in.schedule, in.consumer}
 	for _, d := range in.registered {
 		all = append(all, d)
 	}

@@ -115,10 +115,13 @@ func (in *instance) assemble() error {
 	if in.opensAt != nil {
 		in.rpc.ExpectWorkers(*in.opensAt)
 	}
-	in.domains = domain.List{in.kv, in.notice, in.rpc, in.stream, in.schedule, in.lease, in.queue, in.commit, in.attachment}
+	in.domains = domain.List{
+		in.kv, in.notice, in.rpc, in.stream, in.schedule, in.lease, in.queue, in.commit, in.attachment, in.consumer,
+	}
 	in.handlers = dispatch.Handlers{
-		KV: in.kv, Notice: in.notice, RPC: in.rpc, Stream: in.stream, Schedule: in.schedule, Lease: in.lease, Queue: in.queue, Commit: in.commit,
-		Attachment: in.attachment}
+		KV: in.kv, Notice: in.notice, RPC: in.rpc, Stream: in.consumer.Handler(), Schedule: in.schedule,
+		Lease: in.lease, Queue: in.queue, Commit: in.commit, Attachment: in.attachment,
+	}
 	in.registered = registry.Domains(domain.Setup{Env: in.env, Metrics: in.observed.registry}, &in.handlers)
 	for _, d := range in.registered {
 		in.domains = append(in.domains, d)

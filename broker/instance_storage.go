@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/commit"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
@@ -31,6 +32,7 @@ type durable struct {
 	queue      *queue.Domain
 	stream     *stream.Domain
 	schedule   *schedule.Domain
+	consumer   *consumer.Domain
 	commit     *commit.Domain
 	attachment *attachment.Domain
 	lease      *lease.Domain // on the store only with WithFailover
@@ -73,19 +75,22 @@ func newDurable(
 	if s.standby != nil {
 		d.queue.TakeOver(s.standby.take)
 	}
-	d.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
+	streamMetrics := metrics.NewStream(registry)
+	d.stream = stream.New(env, streamMetrics, c.StreamRetention, c.StreamErrorForm)
 	d.stream.Format = r.format
 	if r.retentionPaused != nil {
 		d.stream.RetentionPaused = r.retentionPaused
 	}
 	d.schedule = schedule.New(env, metrics.NewSchedule(registry), d.queue)
+	d.consumer = consumer.New(env, streamMetrics, d.stream, d.queue)
+	d.consumer.Format = r.format
 	d.commit = commit.New(env, metrics.NewCommit(registry), commit.Domains{KV: d.kv, Stream: d.stream, Queue: d.queue, Lease: d.lease})
 	return d
 }
 
 // open loads the domains from an engine. opensAt is that of WithFailover, or nil.
 func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
-	loaders := []store.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule}
+	loaders := []store.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule, d.consumer}
 	if opensAt != nil {
 		d.kv.OpensAt = *opensAt
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
@@ -134,7 +139,7 @@ func (in *instance) openAlone(engine store.Engine) error {
 // Repairs are those of all domains, for a salvage.
 func Repairs() []func(*store.Repair) {
 	return []func(*store.Repair){
-		kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage, revocation.Salvage,
+		kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, consumer.Salvage, lease.Salvage, revocation.Salvage,
 	}
 }
 
@@ -148,8 +153,8 @@ func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...
 	}
 	checkLeases := func() (string, error) { return lease.Check(d.store) }
 	for _, check := range []func() (string, error){
-		d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.revocations.Check,
-		d.store.CheckFiles,
+		d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, d.consumer.Check, checkLeases,
+		d.revocations.Check, d.store.CheckFiles,
 	} {
 		summary, err := check()
 		if err == nil && summary != "" {

@@ -1190,6 +1190,26 @@ bounds:
     {default: 1000000, unit: "unfinished jobs", scope: "consumer", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",
      because: "The records wait in the stream, where they take no memory."}
+  stream_consumer_window_bytes_max:
+    {default: 67108864, unit: "bytes of unfinished jobs incl. overhead", scope: "consumer", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "it stops reading until jobs finish",
+     because: "A job is a second copy of its record."}
+  stream_consumer_queue_bytes_max:
+    {default: 92, unit: "bytes", scope: "route of a consumer's queue", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SETTING],
+     beyond: "2019",
+     because: "The route counts for queue_body_max, and the body of every record must fit."}
+  stream_consumers_per_family_max:
+    {default: 10000, unit: "consumers", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
+     beyond: "2019",
+     because: "only that request needs to fail"}
+  stream_consumer_family_bytes_max:
+    {default: 33554432, unit: "bytes of definitions incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_INVALID_SETTING],
+     beyond: "2019",
+     because: "only that request needs to fail"}
+  stream_consumer_jobs_bytes_max:
+    {default: 1048576, unit: "bytes of jobs", scope: "one write of a consumer; a family has about four in flight", chosen_by: local, reaction: none,
+     beyond: "continue with the next write",
+     because: "Consumers must leave storage_pending_bytes_max to requests."}
   stream_retention_age_secs_max:
     {default: 3153600000, unit: "s", scope: "620", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",

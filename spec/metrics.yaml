@@ -158,6 +158,8 @@ metrics:
     - {name: fitz_stream_retention_backlog, type: gauge, doc: "Resources with records that retention has yet to remove."}
     - {name: fitz_stream_writers_waiting, type: gauge, doc: Appends that wait for an append session to end.}
     - {name: fitz_stream_followers_waiting, type: gauge, doc: FETCH requests that wait for a record.}
+    - {name: fitz_stream_consumer_jobs_total, type: counter, doc: "Jobs that consumers have made of records."}
+    - {name: fitz_stream_consumer_removed_total, type: counter, doc: "Offsets that retention or deletion removed before a consumer read them."}
   commit:
     - {name: fitz_commit_requests_total, type: counter, labels: [operation], doc: "Commits across domains, including rejected ones."}
     - {name: fitz_commit_failures_total, type: counter, labels: [operation, code], doc: "Rejected commits, by the error code of the commit or its part."}

@@ -167,6 +167,9 @@ func (b *Mailbox[F]) Do(f func()) {
 	f()
 }
 
+// Wake asks for a turn without taking the lock, so another domain may call it under its own.
+func (b *Mailbox[F]) Wake() { b.families.giveTurn(b) }
+
 // schedule asks for the next turn. An idle family asks for none.
 func (b *Mailbox[F]) schedule() {
 	next := b.Family.Due()

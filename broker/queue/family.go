@@ -127,12 +127,14 @@ type queue struct {
 	withFiles      [domain.Payloads - 1]*lane // by payload, from domain.LargeBody on
 	counts         census
 	bytes          int64
+	deadBytes      int64      // among those
 	sent, removed  uint64     // messages so far, for rates
 	failures       uint64     // attempts that have failed since the last completion
 	attempted      uint64     // messages that have used an attempt
 	gate           *gate      // nil while nothing can close it
 	lines          *lineTable // nil until a job has a group or a unique key
 	review         *review    // nil unless a changed policy is being applied
+	roomWatch      *roomWatch // nil unless a stream consumer waits for room
 	aroused        bool
 }
 

@@ -73,6 +73,21 @@ func (f *family) checkOptions(j *Job) verdict {
 	return verdict{}
 }
 
+// NewJobWithFiles is NewJob for a message with a large body or an attachment, which the caller holds.
+func NewJobWithFiles(r pattern.Route, e wire.QueueEntry, files store.Files) (Job, error) {
+	job, err := NewJob(r, e)
+	if err != nil {
+		return job, err
+	}
+	if problem := job.attach(r, files); problem != "" {
+		return job, errors.New(problem)
+	}
+	return job, nil
+}
+
+// Bytes returns what the job counts for queue_bytes_max.
+func (j *Job) Bytes() int64 { return j.growth().bytes }
+
 // attach gives a job its files. It returns why the job cannot have them, or the empty string.
 func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
 	j.files = files

@@ -156,6 +156,7 @@ func (f *family) changeState(m *message, to state, d *details) {
 		q.deleteReady(m)
 	case dead:
 		q.dead.Delete(m.id)
+		q.deadBytes -= m.charge()
 	case reserved, stub:
 		f.detach(m)
 		f.setKept(m, m.kept && to == stub)
@@ -184,6 +185,7 @@ func (f *family) changeState(m *message, to state, d *details) {
 		}
 	case dead:
 		q.dead.Set(m.id, m)
+		q.deadBytes += m.charge()
 		f.timeDeadLetter(m)
 		delete(f.unconfirmed, m)
 	case delayed:
@@ -201,6 +203,9 @@ func (f *family) changeState(m *message, to state, d *details) {
 	}
 	if q.gate != nil && wasHeld != to.held() {
 		f.updateGate(q.gate)
+	}
+	if q.roomWatch != nil {
+		q.checkRoom()
 	}
 }
 

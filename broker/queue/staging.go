@@ -15,8 +15,8 @@ import (
 //		submit(batch, staging.Publish)                 // Publish follows the fsync
 //	})
 //
-// The caller may hold the locks that precede the queue lock in the order schedule, KV, stream,
-// queue, lease. It asks the store whether it accepts data (store.Adding).
+// The caller may hold the locks that precede the queue lock in the order schedule or consumer,
+// KV, stream, queue, lease. It asks the store whether it accepts data (store.Adding).
 type Staging struct {
 	mailbox *domain.Mailbox[*family]
 	sent    []sent
@@ -34,7 +34,38 @@ func (d *Domain) Stage(family uint32, fill func(*Staging)) {
 // already takes room in its queue. An error names the limit that leaves no room at present, and
 // nothing has changed.
 func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool, err error) {
-	f, jobs := s.mailbox.Family, []Job{job}
+	return s.add(batch, r, []Job{job})
+}
+
+// AddFirst is Add for as many of the first jobs as there is room for, and returns their number. The
+// error concerns the next one.
+func (s *Staging) AddFirst(batch *store.Batch, r pattern.Route, jobs []Job) (added int, err error) {
+	for n := len(jobs); added < len(jobs); n = min(n, len(jobs)-added) {
+		switch _, err := s.add(batch, r, jobs[added:added+n]); {
+		case err == nil:
+			added += n
+		case n == 1:
+			return added, err
+		default:
+			n /= 2
+		}
+	}
+	return added, nil
+}
+
+// Unfinished returns the unfinished jobs of a queue, with those that were added.
+func (s *Staging) Unfinished(r pattern.Route) Unfinished { return s.mailbox.Family.unfinished(r) }
+
+// AwaitRoom calls wake once, when step jobs of a queue have finished, or any while none is ready.
+// It replaces the queue's earlier call. wake runs under the queue lock, and must take no family's lock.
+func (s *Staging) AwaitRoom(r pattern.Route, step int64, wake func()) {
+	if q, known := s.mailbox.Family.queues.Get(r.Path()); known {
+		q.roomWatch = &roomWatch{q.unfinished().Jobs, step, wake}
+	}
+}
+
+func (s *Staging) add(batch *store.Batch, r pattern.Route, jobs []Job) (stored bool, err error) {
+	f := s.mailbox.Family
 	if f.Paused() {
 		return false, errors.New("storage_fanout_jobs_max is reached")
 	}

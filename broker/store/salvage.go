@@ -94,7 +94,7 @@ func (t Table) Join(k Key) []byte { return t.Key(k.Family, k.Name, []byte(k.Suff
 // most a redelivery.
 func Overwritable(key []byte) bool {
 	t := Table(key[0])
-	return t == KVPairs || t == KVRows || t == Schedules
+	return t == KVPairs || t == KVRows || t == Schedules || t == StreamConsumers && Split(key).Suffix == ""
 }
 
 // Describe names a key for an operator.
@@ -128,6 +128,11 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("the offsets of %q", "stream://"+k.Name)
 	case StreamRetention:
 		what = fmt.Sprintf("the retention of %q", "stream://"+k.Name)
+	case StreamConsumers:
+		what = fmt.Sprintf("the consumer of %q", "queue://"+k.Name)
+		if k.Suffix != "" {
+			what = "the position of " + what
+		}
 	case StreamRecords:
 		what = fmt.Sprintf("%q offset %d", "stream://"+k.Name, n)
 	case StreamCommits, KVExpiries, QueueRecordExpiries:

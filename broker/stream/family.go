@@ -38,6 +38,7 @@ type family struct {
 	syncedFor   uint64               // accepted, when a follower last asked for an fsync
 	unpublished domain.Queue[commit] // the last of them, until they are flushed
 	followers   followers
+	feeds       feeds
 	merging     domain.Queue[*resource] // by the end of their time of S-50
 
 	deleting int      // deletions and retention settings that are not flushed
@@ -264,6 +265,7 @@ func (f *family) publish(r *resource, c reference, bytes uint64) {
 	f.plan(r)
 	first := c.last.plus(1 - c.count)
 	f.tellFollowers(r, first)
+	f.wakeFeeds(r, first)
 	switch {
 	case r.hint == nil && f.Len() > 0:
 		r.hint = &hint{first: first, last: c.last, count: c.count}

@@ -14,23 +14,39 @@ import (
 // Locate replies with the end of a scope, or with the position of a time (S-78).
 func (d *Domain) Locate(s peer.Session, call peer.Call, sel pattern.Selector, req wire.StreamLocateRequestView) {
 	sel = sel.Clone()
-	a, name := scopeOf(sel)
-	since, hasSince := req.Since, req.HasSince
 	d.Execute(s, call, store.Reading, len(req.Selector), func(f *family, _ clock.Instant) {
-		f.lookUp(s, call, a, name, func(known past) {
-			p := &page{mask: sel.Masks()[0], axis: a, limit: 1, maxBytes: math.MaxUint64, fetch: &fetch{}}
-			readable := p.locate(f, known)
-			f.whenFlushed(s, call, p.end > readable, func(call peer.Call) {
-				position := p.end
-				if hasSince {
-					position = p.firstSince(since)
-				}
-				if p.corrupt != nil {
-					f.DeclineCorrupt(s, call, "a record of the stream")
-					return
-				}
-				s.Reply(call, domain.Encode(&wire.StreamLocateReply{Position: position, DataID: d.Store.DataID()}))
-			})
+		f.position(s, call, sel, req.Since, req.HasSince, func(call peer.Call, position uint64) {
+			s.Reply(call, domain.Encode(&wire.StreamLocateReply{Position: position, DataID: d.Store.DataID()}))
+		})
+	})
+}
+
+// Position is Locate for a request that another part of the broker has accepted. It calls found without a lock, or
+// rejects the request. The caller holds no lock.
+func (d *Domain) Position(
+	s peer.Session, call peer.Call, sel pattern.Selector, sinceMs uint64, hasSince bool, found func(peer.Call, uint64),
+) {
+	b := d.Mailbox(s.Family())
+	b.Do(func() { b.Family.position(s, call, sel, sinceMs, hasSince, found) })
+}
+
+func (f *family) position(
+	s peer.Session, call peer.Call, sel pattern.Selector, sinceMs uint64, hasSince bool, found func(peer.Call, uint64),
+) {
+	a, name := scopeOf(sel)
+	f.lookUp(s, call, a, name, func(known past) {
+		p := &page{mask: sel.Masks()[0], axis: a, limit: 1, maxBytes: math.MaxUint64, fetch: &fetch{}}
+		readable := p.locate(f, known)
+		f.whenFlushed(s, call, p.end > readable, func(call peer.Call) {
+			position := p.end
+			if hasSince {
+				position = p.firstSince(sinceMs)
+			}
+			if p.corrupt != nil {
+				f.DeclineCorrupt(s, call, "a record of the stream")
+				return
+			}
+			found(call, position)
 		})
 	})
 }

@@ -30,6 +30,8 @@ type page struct {
 	limit, maxBytes uint64
 	typed           bool // its records count with their types and headers
 
+	take func(offsets, record) bool // gets the records of a Feed, in place of the items
+
 	filter  filter
 	route   pattern.Route // of the records at hand
 	horizon horizon       // of that route
@@ -270,6 +272,10 @@ func (p *page) add(key []byte, rec record) bool {
 		return false
 	case !p.filter.holds(codec.Alias(discriminator)):
 		if p.fetch == nil && !p.skip(at[p.axis]) {
+			return false
+		}
+	case p.take != nil:
+		if !p.take(at, rec) {
 			return false
 		}
 	case rec.hasFiles() && p.reader != nil:

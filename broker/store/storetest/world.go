@@ -21,6 +21,7 @@ import (
 	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/commit"
+	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/queue"
@@ -63,6 +64,7 @@ type World struct {
 	Queue      *queue.Domain
 	Stream     *stream.Domain
 	Schedule   *schedule.Domain
+	Consumer   *consumer.Domain
 	Attachment *attachment.Domain
 
 	tb       testing.TB
@@ -123,18 +125,23 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.Attachment = attachment.New(env, metrics.NewAttachment(w.registry))
 	w.KV = kv.New(env, metrics.NewKV(w.registry))
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
-	w.Stream = stream.New(env, metrics.NewStream(w.registry), w.options.Retention, "auto")
+	streamMetrics := metrics.NewStream(w.registry)
+	w.Stream = stream.New(env, streamMetrics, w.options.Retention, "auto")
 	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
+	w.Consumer = consumer.New(env, streamMetrics, w.Stream, w.Queue)
 	w.commit = commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: w.KV, Stream: w.Stream, Queue: w.Queue})
 	w.table = dispatch.New(w.Limits, dispatch.Handlers{
-		KV: w.KV, Queue: w.Queue, Stream: w.Stream, Schedule: w.Schedule, Commit: w.commit, Attachment: w.Attachment,
+		KV: w.KV, Queue: w.Queue, Stream: w.Consumer.Handler(), Schedule: w.Schedule, Commit: w.commit,
+		Attachment: w.Attachment,
 	})
 	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
 		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 	}
 }
 
-func (w *World) domains() []store.Loader { return []store.Loader{w.KV, w.Stream, w.Schedule, w.Queue} }
+func (w *World) domains() []store.Loader {
+	return []store.Loader{w.KV, w.Stream, w.Schedule, w.Queue, w.Consumer}
+}
 
 type served interface {
 	domain.Stored
@@ -182,7 +189,9 @@ func (w *World) Repair(damage store.Batch) (lost []string) {
 	}
 	r := store.NewRepair(e, w.Clock.Wall(), func(line string) { lost = append(lost, line) })
 	r.Change(damage...)
-	for _, repair := range []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, store.SalvageReferences} {
+	for _, repair := range []func(*store.Repair){
+		kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, consumer.Salvage, store.SalvageReferences,
+	} {
 		repair(r)
 	}
 	if err := errors.Join(r.Finish(), e.Close()); err != nil {
