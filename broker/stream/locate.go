@@ -70,6 +70,7 @@ func (p *page) firstSince(sinceMs uint64) uint64 {
 	p.from, p.next = low, low
 	defer p.release()
 	if p.gather(); len(p.items) > 0 {
+		p.corrupt = nil // of a later record
 		return p.last[p.axis]
 	}
 	return p.next

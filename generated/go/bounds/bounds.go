@@ -701,6 +701,19 @@ const (
 	StreamHeadersBytesMax = 3072
 	// StreamConsumerWindowMax: unfinished jobs, per consumer. Beyond it: 2010.
 	StreamConsumerWindowMax = 1000000
+	// StreamConsumerWindowBytesMax: bytes of unfinished jobs incl. overhead, per consumer. An operator may change it.
+	// Beyond it: it stops reading until jobs finish.
+	StreamConsumerWindowBytesMax = 67108864
+	// StreamConsumerQueueBytesMax: bytes, per route of a consumer's queue. Beyond it: 2019.
+	StreamConsumerQueueBytesMax = 92
+	// StreamConsumersPerFamilyMax: consumers, per family. An operator may change it. Beyond it: 2019.
+	StreamConsumersPerFamilyMax = 10000
+	// StreamConsumerFamilyBytesMax: bytes of definitions incl. overhead, per family. An operator may change it. Beyond it:
+	// 2019.
+	StreamConsumerFamilyBytesMax = 33554432
+	// StreamConsumerJobsBytesMax: bytes of jobs, per one write of a consumer; a family has about four in flight. Beyond it:
+	// continue with the next write.
+	StreamConsumerJobsBytesMax = 1048576
 	// StreamRetentionAgeSecsMax: s, per 620. Beyond it: 2010.
 	StreamRetentionAgeSecsMax = 3153600000
 	// StreamRetentionFamilyBytesMax: bytes: its route plus 128 for each stream with a retention setting, per family. An
@@ -1177,6 +1190,11 @@ var All = []Bound{
 	{Name: "stream_headers_max", Default: StreamHeadersMax, Unit: "headers", Scope: "record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "They must fit a job beside the consumer's own headers."},
 	{Name: "stream_headers_bytes_max", Default: StreamHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "They must fit a job beside the consumer's own headers."},
 	{Name: "stream_consumer_window_max", Default: StreamConsumerWindowMax, Unit: "unfinished jobs", Scope: "consumer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The records wait in the stream, where they take no memory."},
+	{Name: "stream_consumer_window_bytes_max", Default: StreamConsumerWindowBytesMax, Least: 1, Unit: "bytes of unfinished jobs incl. overhead", Scope: "consumer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it stops reading until jobs finish", Because: "A job is a second copy of its record."},
+	{Name: "stream_consumer_queue_bytes_max", Default: StreamConsumerQueueBytesMax, Unit: "bytes", Scope: "route of a consumer's queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2019", Because: "The route counts for queue_body_max, and the body of every record must fit."},
+	{Name: "stream_consumers_per_family_max", Default: StreamConsumersPerFamilyMax, Least: 1, Unit: "consumers", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
+	{Name: "stream_consumer_family_bytes_max", Default: StreamConsumerFamilyBytesMax, Least: 1, Unit: "bytes of definitions incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
+	{Name: "stream_consumer_jobs_bytes_max", Default: StreamConsumerJobsBytesMax, Unit: "bytes of jobs", Scope: "one write of a consumer; a family has about four in flight", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Consumers must leave storage_pending_bytes_max to requests."},
 	{Name: "stream_retention_age_secs_max", Default: StreamRetentionAgeSecsMax, Unit: "s", Scope: "620", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "A hundred years fit every clock."},
 	{Name: "stream_retention_family_bytes_max", Default: StreamRetentionFamilyBytesMax, Least: 1, Unit: "bytes: its route plus 128 for each stream with a retention setting", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room", Because: "Every setting is kept in memory, also while its stream has no records."},
 	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},

@@ -165,6 +165,9 @@ type Limits struct {
 	StreamIngestMetadataMax        int64 // bytes
 	StreamReadExaminedMax          int64 // offsets
 	StreamReadSliceMs              int64 // ms
+	StreamConsumerWindowBytesMax   int64 // bytes of unfinished jobs incl. overhead
+	StreamConsumersPerFamilyMax    int64 // consumers
+	StreamConsumerFamilyBytesMax   int64 // bytes of definitions incl. overhead
 	StreamRetentionFamilyBytesMax  int64 // bytes: its route plus 128 for each stream with a retention setting
 	StreamFollowersPerSessionMax   int64 // parked FETCH requests
 	StreamFollowersBytesMax        int64 // bytes of parked FETCH requests, each counted with 256 more
@@ -349,6 +352,9 @@ func Default() Limits {
 		StreamIngestMetadataMax:        StreamIngestMetadataMax,
 		StreamReadExaminedMax:          StreamReadExaminedMax,
 		StreamReadSliceMs:              StreamReadSliceMs,
+		StreamConsumerWindowBytesMax:   StreamConsumerWindowBytesMax,
+		StreamConsumersPerFamilyMax:    StreamConsumersPerFamilyMax,
+		StreamConsumerFamilyBytesMax:   StreamConsumerFamilyBytesMax,
 		StreamRetentionFamilyBytesMax:  StreamRetentionFamilyBytesMax,
 		StreamFollowersPerSessionMax:   StreamFollowersPerSessionMax,
 		StreamFollowersBytesMax:        StreamFollowersBytesMax,
@@ -722,6 +728,12 @@ func (l *Limits) field(name string) *int64 {
 		return &l.StreamReadExaminedMax
 	case "stream_read_slice_ms":
 		return &l.StreamReadSliceMs
+	case "stream_consumer_window_bytes_max":
+		return &l.StreamConsumerWindowBytesMax
+	case "stream_consumers_per_family_max":
+		return &l.StreamConsumersPerFamilyMax
+	case "stream_consumer_family_bytes_max":
+		return &l.StreamConsumerFamilyBytesMax
 	case "stream_retention_family_bytes_max":
 		return &l.StreamRetentionFamilyBytesMax
 	case "stream_followers_per_session_max":

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xf3cf789f30c22d79
+	SpecFingerprint uint64 = 0xda7a9bec8adfa6ba
 	HelloVersion           = 1
 )
 

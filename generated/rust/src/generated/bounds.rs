@@ -890,6 +890,21 @@ pub const STREAM_HEADERS_BYTES_MAX: u64 = 3072;
 /// Unfinished jobs, per consumer.
 pub const STREAM_CONSUMER_WINDOW_MAX: u64 = 1000000;
 
+/// Bytes of unfinished jobs incl. overhead, per consumer.
+pub const STREAM_CONSUMER_WINDOW_BYTES_MAX: u64 = 67108864;
+
+/// Bytes, per route of a consumer's queue.
+pub const STREAM_CONSUMER_QUEUE_BYTES_MAX: u64 = 92;
+
+/// Consumers, per family.
+pub const STREAM_CONSUMERS_PER_FAMILY_MAX: u64 = 10000;
+
+/// Bytes of definitions incl. overhead, per family.
+pub const STREAM_CONSUMER_FAMILY_BYTES_MAX: u64 = 33554432;
+
+/// Bytes of jobs, per one write of a consumer; a family has about four in flight.
+pub const STREAM_CONSUMER_JOBS_BYTES_MAX: u64 = 1048576;
+
 /// S, per 620.
 pub const STREAM_RETENTION_AGE_SECS_MAX: u64 = 3153600000;
 

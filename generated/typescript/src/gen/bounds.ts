@@ -891,6 +891,21 @@ export const streamHeadersBytesMax = 3072;
 /** Unfinished jobs, per consumer. */
 export const streamConsumerWindowMax = 1000000;
 
+/** Bytes of unfinished jobs incl. overhead, per consumer. */
+export const streamConsumerWindowBytesMax = 67108864;
+
+/** Bytes, per route of a consumer's queue. */
+export const streamConsumerQueueBytesMax = 92;
+
+/** Consumers, per family. */
+export const streamConsumersPerFamilyMax = 10000;
+
+/** Bytes of definitions incl. overhead, per family. */
+export const streamConsumerFamilyBytesMax = 33554432;
+
+/** Bytes of jobs, per one write of a consumer; a family has about four in flight. */
+export const streamConsumerJobsBytesMax = 1048576;
+
 /** S, per 620. */
 export const streamRetentionAgeSecsMax = 3153600000;
 

@@ -900,6 +900,21 @@ internal static class Bounds
     /// <summary>Unfinished jobs, per consumer.</summary>
     public const int StreamConsumerWindowMax = 1000000;
 
+    /// <summary>Bytes of unfinished jobs incl. overhead, per consumer.</summary>
+    public const int StreamConsumerWindowBytesMax = 67108864;
+
+    /// <summary>Bytes, per route of a consumer's queue.</summary>
+    public const int StreamConsumerQueueBytesMax = 92;
+
+    /// <summary>Consumers, per family.</summary>
+    public const int StreamConsumersPerFamilyMax = 10000;
+
+    /// <summary>Bytes of definitions incl. overhead, per family.</summary>
+    public const int StreamConsumerFamilyBytesMax = 33554432;
+
+    /// <summary>Bytes of jobs, per one write of a consumer; a family has about four in flight.</summary>
+    public const int StreamConsumerJobsBytesMax = 1048576;
+
     /// <summary>S, per 620.</summary>
     public const long StreamRetentionAgeSecsMax = 3153600000;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xf3cf789f30c22d79;
+    public const ulong SpecFingerprint = 0xda7a9bec8adfa6ba;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

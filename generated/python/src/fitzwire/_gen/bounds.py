@@ -895,6 +895,21 @@ STREAM_HEADERS_BYTES_MAX: Final = 3072
 STREAM_CONSUMER_WINDOW_MAX: Final = 1000000
 """Unfinished jobs, per consumer."""
 
+STREAM_CONSUMER_WINDOW_BYTES_MAX: Final = 67108864
+"""Bytes of unfinished jobs incl. overhead, per consumer."""
+
+STREAM_CONSUMER_QUEUE_BYTES_MAX: Final = 92
+"""Bytes, per route of a consumer's queue."""
+
+STREAM_CONSUMERS_PER_FAMILY_MAX: Final = 10000
+"""Consumers, per family."""
+
+STREAM_CONSUMER_FAMILY_BYTES_MAX: Final = 33554432
+"""Bytes of definitions incl. overhead, per family."""
+
+STREAM_CONSUMER_JOBS_BYTES_MAX: Final = 1048576
+"""Bytes of jobs, per one write of a consumer; a family has about four in flight."""
+
 STREAM_RETENTION_AGE_SECS_MAX: Final = 3153600000
 """S, per 620."""
 
