@@ -1237,9 +1237,9 @@
   what: keeps a lease beyond its deadline while the broker does not answer
   killed_by: [HANDLE-BLACKHOLE]
   edits:
-  - file: generated/go/fitz/lease_handle.go
-    find: expired := now >= h.deadline
-    put: expired := now >= h.deadline && !fault("sdk.deadline-ignored")
+  - file: generated/go/fitz/durable_tenure.go
+    find: return now >= t.deadline
+    put: return now >= t.deadline && !fault("sdk.deadline-ignored")
 
 - id: sdk.silent-peer-kept
   side: sdk
@@ -1261,11 +1261,11 @@
   what: never renews
   killed_by: [HANDLE-RENEWAL]
   edits:
-  - file: generated/go/fitz/lease_handle.go
-    find: h.engine.background(h.keep)
+  - file: generated/go/fitz/durable_tenure.go
+    find: t.engine.background(t.keeper.keep)
     put: |-
       if !fault("sdk.no-renewal") {
-      	h.engine.background(h.keep)
+      	t.engine.background(t.keeper.keep)
       }
 
 - id: sdk.renewed-token-ignored
@@ -1298,9 +1298,9 @@
   killed_by: [HANDLE-RENEW-RETRY]
   edits:
   - file: generated/go/fitz/lease_handle.go
-    find: h.failures++
+    find: h.renewalFailed()
     put: |-
-      h.failures++
+      h.renewalFailed()
       if fault("sdk.unknown-outcome-loses") {
       	go h.lose(sdk.LeaseLostExpired, err)
       }

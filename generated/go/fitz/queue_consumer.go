@@ -134,8 +134,8 @@ func (q *QueueClient) newConsumer(
 	if err != nil {
 		return nil, in(sdk.OpQueueReceive, selector, invalid(err))
 	}
-	first := k.terms(k.options.Concurrency+k.options.Prefetch, 0)
-	if _, err := first.request(); err != nil {
+	terms := k.terms(k.options.Concurrency+k.options.Prefetch, 0)
+	if _, err := terms.request(); err != nil {
 		return nil, err
 	}
 	return k, nil

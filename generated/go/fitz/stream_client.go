@@ -75,10 +75,6 @@ func (s *StreamClient) append(
 
 // newRecords returns entries in their wire form, with the headers of Hooks.Inject where they fit (S-66).
 func (s *StreamClient) newRecords(ctx context.Context, route string, entries []StreamEntry) ([]wire.StreamNewRecord, error) {
-	var added []header
-	if len(entries) > 0 && s.engine.injects(wire.CapStreamControl) {
-		added = s.engine.injected(ctx)
-	}
 	records := make([]wire.StreamNewRecord, len(entries))
 	for i, e := range entries {
 		r := &records[i]
@@ -87,12 +83,28 @@ func (s *StreamClient) newRecords(ctx context.Context, route string, entries []S
 		if err := checkRecordHeaders(r.Headers); err != nil {
 			return nil, invalid(err)
 		}
-		if len(added) > 0 {
-			limit := recordBodyMax(route, e.Metadata, e.Type)
-			r.Headers, r.HasHeaders = mergeWithin(r.Headers, added, len(r.Body), limit, checkRecordHeaders)
-		}
+	}
+	if len(records) > 0 && s.engine.injects(wire.CapStreamControl) {
+		traceRecords(route, records, s.engine.injected(ctx))
 	}
 	return records, nil
+}
+
+// traceRecords adds headers to the records that have room for them, unless their commit could become too large.
+func traceRecords(route string, records []wire.StreamNewRecord, added []header) {
+	total := 0
+	for _, r := range records {
+		inline := min(len(r.Body), bounds.StreamRecordBytesMax)
+		total += len(route) + inline + len(r.Metadata) + len(r.Discriminator) + headersSize(r.Headers) + headersSize(added)
+	}
+	if total > bounds.StreamBatchBytesMax {
+		return
+	}
+	for i := range records {
+		r := &records[i]
+		limit := recordBodyMax(route, r.Metadata, r.Discriminator)
+		r.Headers, r.HasHeaders = mergeWithin(r.Headers, added, len(r.Body), limit, checkRecordHeaders)
+	}
 }
 
 // recordNeeds returns the capabilities that a broker must have for records.

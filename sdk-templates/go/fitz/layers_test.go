@@ -33,7 +33,7 @@ var rows = [][]string{
 	{"base"},
 	{"core"},
 	{"transfer"},
-	{"durable", "tenure"},
+	{"durable"},
 	{"lease", "notice", "rpc", "kv", "stream", "schedule"},
 	{"commit"},
 	{"queue"},

@@ -363,7 +363,8 @@ func (s *session) invoked(value []byte) error {
 	r.Headers = mapHeaders(m.Headers)
 	files := payloadsOf(m.Files, 0)
 	r.largeBody, r.Attachment = files.body, files.attachment
-	if m.HasExt {
+	// Headers follow the budget, so a call with headers has the largest one in place of none (P-28).
+	if m.HasExt && (!m.HasHeaders || m.Ext.Budget != bounds.RPCBudgetMsMax) {
 		r.Budget = time.Duration(max(m.Ext.Budget, 1)) * time.Millisecond
 	}
 	s.mu.Lock()

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log"
 	"log/slog"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -95,5 +97,67 @@ func TestTraceContextReachesTheHandler(t *testing.T) {
 		}
 		_, err = c.Queue().Send(t.Context(), jobs, nil, &fitz.SendOptions{Headers: &headers})
 		expect(err, "")
+	})
+}
+
+// S-66, P-47: a trace passes through calls and records. It gives a call no budget, and yields where there is no room.
+func TestTraceContextPassesThroughCallsAndRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		type span struct{}
+		c := connect(t, fitztest.Start(t), fitz.WithHooks(fitz.Hooks{
+			Inject: func(_ context.Context, headers map[string]string) { headers["traceparent"] = "parent" },
+			Extract: func(ctx context.Context, headers map[string]string) context.Context {
+				return context.WithValue(ctx, span{}, headers["traceparent"])
+			},
+		}))
+		_, err := c.RPC().Serve(t.Context(), "rpc://r/a", func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
+			return fmt.Append(nil, ctx.Value(span{}), ",", r.Budget), nil
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		own := func(count int) fitz.Headers {
+			headers := fitz.Headers{}
+			for n := range count {
+				headers[strconv.Itoa(n)] = ""
+			}
+			return headers
+		}
+		for count, want := range map[int]string{0: "parent,0s", bounds.RPCHeadersMax: ",0s"} {
+			headers, got := own(count), ""
+			for frame, err := range c.RPC().Stream(t.Context(), "rpc://r/a", nil, &fitz.CallOptions{Headers: &headers}) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				got += string(frame)
+			}
+			if got != want {
+				t.Errorf("with %d headers the handler saw %q, want %q", count, got, want)
+			}
+		}
+
+		entries := make([]fitz.StreamEntry, 4) // the third makes them need an append session
+		entries[1].Headers = own(bounds.StreamHeadersMax)
+		entries[2].Metadata = make([]byte, bounds.StreamRecordBytesMax-len(events)-32)
+		if _, err := c.Stream().Append(t.Context(), events, nil, entries...); err != nil {
+			t.Fatal(err)
+		}
+		var untraced []uint64
+		for record, err := range c.Stream().Read(events, nil).All(t.Context()) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if record.Headers["traceparent"] != "parent" {
+				untraced = append(untraced, record.Offset)
+			}
+		}
+		if !slices.Equal(untraced, []uint64{1, 2}) {
+			t.Errorf("the records %v have no trace", untraced)
+		}
+		body := make([]byte, bounds.StreamBatchBytesMax/bounds.StreamBatchEventsMax-len(events))
+		fullest := slices.Repeat([]fitz.StreamEntry{{Body: body}}, bounds.StreamBatchEventsMax)
+		if _, err := c.Stream().Append(t.Context(), events, nil, fullest...); err != nil {
+			t.Errorf("the trace made a commit too large: %v", err)
+		}
 	})
 }
