@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -56,17 +58,57 @@ func (c *acquireCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	command, err := resolveCommand(c.Command)
-	if err != nil {
-		return err
-	}
-	h := &holding{app: a, terms: terms, command: command}
-	return h.run()
+	return a.hold(terms, &leaseTaker{terms: terms}, c.Command)
 }
 
-// terms is what to hold and for how long. ttl and wait are whole seconds (L-102).
+// leaseTaker acquires a lease.
+type leaseTaker struct {
+	terms terms
+
+	mu      sync.Mutex
+	refusal error // how the last attempt to acquire ended
+}
+
+func (l *leaseTaker) options() []fitz.Option {
+	return []fitz.Option{fitz.WithOwnerID(l.terms.owner), fitz.WithHooks(fitz.Hooks{Begin: l.begin})}
+}
+
+func (l *leaseTaker) take(ctx context.Context, client *fitz.Client, waiting func()) (grant, error) {
+	t := &l.terms
+	lease, ok, err := client.Lease().TryAcquire(ctx, t.route, t.ttl, nil)
+	if !ok && err == nil {
+		if t.wait == 0 {
+			return grant{}, fmt.Errorf("%w (use --wait to wait for it)", l.refused())
+		}
+		waiting()
+		lease, err = client.Lease().Acquire(ctx, t.route, t.ttl, &fitz.AcquireOptions{Wait: t.wait})
+	}
+	if err != nil {
+		return grant{}, err
+	}
+	env := []string{"FITZ_BROKER_LIFETIME=" + lease.BrokerLifetime(), "FITZ_OWNER_ID=" + t.owner}
+	return grant{lease, lease.FencingToken(), env}, nil
+}
+
+// begin keeps how an attempt ended: TryAcquire reports that another owner has the lease, but not the answer of the broker.
+func (l *leaseTaker) begin(ctx context.Context, _ fitz.Operation) (context.Context, func(error)) {
+	return ctx, func(err error) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.refusal = err
+	}
+}
+
+func (l *leaseTaker) refused() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.refusal
+}
+
+// terms is what to hold and for how long. For a lease, ttl and wait are whole seconds (L-102).
 type terms struct {
 	route, owner string
+	key          *string // of a held key, as it was typed; nil for a lease
 	ttl, wait    time.Duration
 	lead         time.Duration // how long before the deadline a lease that was not renewed counts as lost, so that there is time to end the command
 }
@@ -89,16 +131,22 @@ func (c *acquireCmd) terms() (terms, error) {
 	if t.owner == "" {
 		t.owner = defaultOwner()
 	}
-	longest := longestLead(c.TTL)
+	err := t.setLead(c.KillAfter)
+	return t, err
+}
+
+// setLead sets the lead from --kill-after, which may be nil.
+func (t *terms) setLead(killAfter *time.Duration) error {
+	longest := longestLead(t.ttl)
 	t.lead = min(fitz.DefaultKillAfter, longest)
-	if c.KillAfter == nil {
-		return t, nil
+	if killAfter == nil {
+		return nil
 	}
-	if *c.KillAfter < 0 || *c.KillAfter > longest {
-		return t, usage("--kill-after must be 0 to %v with this ttl, so that there is time to renew", longest.Truncate(time.Millisecond))
+	if *killAfter < 0 || *killAfter > longest {
+		return usage("--kill-after must be 0 to %v with this ttl, so that there is time to renew", longest.Truncate(time.Millisecond))
 	}
-	t.lead = *c.KillAfter
-	return t, nil
+	t.lead = *killAfter
+	return nil
 }
 
 // maxWait is far beyond every useful wait and within what a duration can count.

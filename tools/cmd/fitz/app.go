@@ -42,9 +42,9 @@ const (
 const description = `Command-line client for a Fitz broker: leases, notices (pub/sub), RPC, KV, queues, streams and schedules.
 
 Exit codes: 0 success, 1 failed, rejected or not found, 2 invalid usage, 69 the broker is unreachable, busy or rejects the JWT (safe to retry),
-75 the change or call may or may not have happened, or the lease was lost,
+75 the change or call may or may not have happened, or the lease or held key was lost,
 100 the decoded bytes are malformed, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
-"fitz lease acquire" with a command exits with that command's status, and "fitz queue wait" has codes for how a job ended.
+"fitz lease acquire" and "fitz kv hold" with a command exit with that command's status, and "fitz queue wait" has codes for how a job ended.
 
 With --json, a failure prints a final "error" object with exit_code, message and, if known, code and outcome. Bytes appear as "body" if they are UTF-8, and otherwise as "body_base64".
 When standard output belongs to a child command or a backup, the objects go to standard error.
@@ -86,6 +86,8 @@ type grammar struct {
 		Get    kvGetCmd    `cmd:"" help:"Print the value of a key."`
 		Put    kvPutCmd    `cmd:"" help:"Set the value of a key."`
 		Insert kvInsertCmd `cmd:"" help:"Set a key only if it does not exist."`
+		Incr   kvIncrCmd   `cmd:"" help:"Add a number to a key, and print the new value."`
+		Hold   kvHoldCmd   `cmd:"" help:"Hold a key while a command runs, or until interrupted."`
 		Del    kvDelCmd    `cmd:"" help:"Remove a key."`
 		Ls     kvLsCmd     `cmd:"" help:"List keys with their values."`
 		Keys   kvKeysCmd   `cmd:"" help:"List keys with their version, size and expiry."`
@@ -291,7 +293,7 @@ func codeOf(err error) int {
 		return exitUsage
 	case fitz.CodeConnRefused, fitz.CodeConnLost, fitz.CodeConnGoaway, fitz.CodeAuthRejected, fitz.CodeRequestTimeout:
 		return exitUnavailable
-	case fitz.CodeLeaseLost:
+	case fitz.CodeLeaseLost, fitz.CodeKVHoldLost:
 		return exitLost
 	case fitz.CodeLeaseHeld, fitz.CodeLeaseTimeout: // the answer is no, and nothing is wrong with the broker
 		return exitFailure

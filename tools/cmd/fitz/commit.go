@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -26,18 +27,20 @@ type commitCmd struct {
 func (*commitCmd) Help() string {
 	return `Each line is one of these, or is empty, or begins with #:
 
-	kv put ROUTE KEY VALUE
-	kv insert ROUTE KEY VALUE     fails if the key exists
-	kv del ROUTE KEY              also succeeds when it is absent
-	kv check ROUTE KEY VERSION    fails unless the key has this version, or with 0 is absent
+	kv put ROUTE KEY VALUE [--ttl DURATION]
+	kv insert ROUTE KEY VALUE [--ttl DURATION]    fails if the key exists
+	kv incr ROUTE KEY [N] [--ttl DURATION]        adds N, by default 1; the TTL is for a new key
+	kv del ROUTE KEY                              also succeeds when it is absent
+	kv check ROUTE KEY VERSION                    fails unless the key has this version, or with 0 is absent
 	queue send ROUTE BODY
 	stream append ROUTE BODY
 
 Words are quoted as for "fitz kv apply". A commit holds ` + strconv.Itoa(bounds.CommitPartsMax) + ` parts, and names each key once. Apart from
 bodies above 32 KiB, its parts may total 4 MiB. After a failure
-nothing is changed, unless the exit code is 75. --json prints each part's result: a version, a message ID or an offset.
+nothing is changed, unless the exit code is 75. --json prints each part's result: a version, a new value, a message ID or an offset.
 
-"fitz lease acquire" sets the variables for --fence. The exit code is 1 if the lease is not held with that fencing token.`
+"fitz lease acquire" sets the variables for --fence. The exit code is 1 if the lease is not held with that fencing token.
+Under "fitz kv hold", fence with a line "kv check" that has the route, key and fencing token from its variables.`
 }
 
 // Run applies the parts.
@@ -52,20 +55,20 @@ func (c *commitCmd) Run(a *app) error {
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		lines, err := c.readParts(ctx, source, &commit)
+		parts, err := c.readParts(ctx, a, source, &commit)
 		if err != nil {
 			return err
 		}
 		results, err := client.Commit(ctx, &commit)
 		if e := (*fitz.Error)(nil); errors.As(err, &e) {
 			if part, ok := e.Part(); ok {
-				return fmt.Errorf("line %d: %w", lines[part], err)
+				return fmt.Errorf("line %d: %w", parts[part].line, err)
 			}
 		}
 		if err != nil {
 			return err
 		}
-		return a.done(map[string]any{"count": len(results), "results": results})
+		return a.done(map[string]any{"count": len(results), "results": shownResults(parts, results)})
 	})
 }
 
@@ -100,8 +103,9 @@ func (c *commitCmd) fencingToken(a *app) (uint64, error) {
 	if c.FencingToken != nil {
 		return *c.FencingToken, nil
 	}
-	// Inside two leases, the variables are those of the inner one.
-	if held := a.variable("FITZ_ROUTE"); held != *c.Fence && checkRoute(&route.Lease, held) == nil {
+	// Inside two leases, or a lease and a held key, the variables are those of the inner one.
+	held := a.variable("FITZ_ROUTE")
+	if held != *c.Fence && (checkRoute(&route.Lease, held) == nil || checkRoute(&route.KV, held) == nil) {
 		return 0, usage("FITZ_FENCING_TOKEN belongs to %s: give --fencing-token for %s", held, *c.Fence)
 	}
 	text := a.variable("FITZ_FENCING_TOKEN")
@@ -114,43 +118,78 @@ func (c *commitCmd) fencingToken(a *app) (uint64, error) {
 
 // part is one line of the input. That of an empty line adds nothing.
 type part struct {
-	line  int
-	addTo func(*fitz.Commit)
+	line         int
+	addTo        func(*fitz.Commit)
+	signed       bool // its result may be negative
+	singleQuoted bool // see splitWords
 }
 
-// readParts adds the parts of the input to a commit, and returns their line numbers.
-func (c *commitCmd) readParts(ctx context.Context, source io.Reader, commit *fitz.Commit) (lines []int, err error) {
+// readParts adds the parts of the input to a commit, and returns them.
+func (c *commitCmd) readParts(ctx context.Context, a *app, source io.Reader, commit *fitz.Commit) (added []part, err error) {
+	var quotes quoteWarning
 	err = readLines(ctx, source, documentLines, c.parse, func(parts []part) error {
 		for _, p := range parts {
 			if p.addTo == nil {
 				continue
 			}
-			if len(lines) == bounds.CommitPartsMax {
+			if len(added) == bounds.CommitPartsMax {
 				return usage("line %d: a commit holds at most %d parts", p.line, bounds.CommitPartsMax)
 			}
+			quotes.add(p.line, p.singleQuoted)
 			p.addTo(commit)
-			lines = append(lines, p.line)
+			p.addTo = nil // the commit has its own copy of the data
+			added = append(added, p)
 		}
 		return nil
 	})
-	return lines, err
+	if err == nil {
+		quotes.print(a)
+	}
+	return added, err
+}
+
+// shownResults returns the results of a commit, each with the sign that its part gives it.
+func shownResults(parts []part, results []uint64) []any {
+	shown := make([]any, len(results))
+	for i, result := range results {
+		shown[i] = result
+		if parts[i].signed {
+			shown[i] = int64(result)
+		}
+	}
+	return shown
 }
 
 // partOperands are the words after the name of each kind of part.
 var partOperands = map[string][]string{
 	"kv put": {"route", "key", "value"}, "kv insert": {"route", "key", "value"}, "kv del": {"route", "key"},
 	"kv check": {"route", "key", "version"}, "queue send": {"route", "body"}, "stream append": {"route", "body"},
+	"kv incr": {"route", "key", "amount"},
 }
 
 func (c *commitCmd) parse(number int, text string) (p part, err error) {
-	words, err := splitWords(text)
+	words, singleQuoted, err := splitWords(text)
 	if err != nil || len(words) == 0 {
 		return p, err
 	}
 	name := strings.ToLower(strings.Join(words[:min(len(words), 2)], " "))
 	wanted, known := partOperands[name]
 	if !known {
-		return p, fmt.Errorf("%.40q is not one of kv put, kv insert, kv del, kv check, queue send and stream append", name)
+		return p, fmt.Errorf("%.40q is not one of kv put, kv insert, kv incr, kv del, kv check, queue send and stream append", name)
+	}
+	var ttl time.Duration
+	switch name {
+	case "kv put", "kv insert":
+		words, ttl, err = cutTTL(words, 2+len(wanted))
+	case "kv incr":
+		required := 2 + len(wanted) - 1 // the amount is optional
+		words, ttl, err = cutTTL(words, required)
+		if len(words) == required {
+			words = append(words, "1")
+		}
+	}
+	if err != nil {
+		return p, err
 	}
 	if len(words) != 2+len(wanted) {
 		return p, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", name, strings.Join(wanted, ", "))
@@ -158,12 +197,15 @@ func (c *commitCmd) parse(number int, text string) (p part, err error) {
 	var key string
 	var data []byte
 	var version uint64
+	var amount int64
 	for i, what := range wanted {
 		switch word := words[2+i]; what {
 		case "key":
 			key, err = c.Encoding.key(what, word)
 		case "value", "body":
 			data, err = c.Encoding.decode(what, word, bodyMax)
+		case "amount":
+			amount, err = parseAmount(word)
 		case "version":
 			if version, err = strconv.ParseUint(word, 10, 64); err != nil {
 				err = fmt.Errorf("version: %.40q is not a number", word)
@@ -173,12 +215,14 @@ func (c *commitCmd) parse(number int, text string) (p part, err error) {
 			return p, err
 		}
 	}
-	return part{number, func(commit *fitz.Commit) {
+	return part{line: number, signed: name == "kv incr", singleQuoted: singleQuoted, addTo: func(commit *fitz.Commit) {
 		switch route := words[2]; name {
 		case "kv put":
-			commit.Put(route, key, data, nil)
+			commit.Put(route, key, data, &fitz.CommitPutOptions{TTL: ttl})
 		case "kv insert":
-			commit.Insert(route, key, data, nil)
+			commit.Insert(route, key, data, &fitz.CommitInsertOptions{TTL: ttl})
+		case "kv incr":
+			commit.Increment(route, key, amount, &fitz.CommitIncrementOptions{TTL: ttl})
 		case "kv del":
 			commit.Delete(route, key, nil)
 		case "kv check":

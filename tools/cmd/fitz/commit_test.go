@@ -98,6 +98,8 @@ func TestIncompleteFence(t *testing.T) {
 	lease := take(t, other(t, s.proxy.url()), "lease://r/a/k", "o")
 	s.environ = slices.Concat(s.environ, []string{"FITZ_ROUTE=lease://r/a/inner", "FITZ_FENCING_TOKEN=1", "FITZ_BROKER_LIFETIME=00"})
 	rejects("--fence lease://r/a/k", "belongs to lease://r/a/inner")
+	s.environ = append(s.environ, "FITZ_ROUTE=kv://r/a/inner")
+	rejects("--fence lease://r/a/k", "belongs to kv://r/a/inner")
 	flags := fmt.Sprintf("--fence lease://r/a/k --fencing-token %d --broker-lifetime %s", lease.FencingToken(), lease.BrokerLifetime())
 	s.steps(step{line: "kv ls kv://r/a/k"}, step{line: "commit " + flags, input: threeParts})
 }

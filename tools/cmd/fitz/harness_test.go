@@ -66,7 +66,7 @@ func play(role string) {
 		code, _ := strconv.Atoi(arg)
 		os.Exit(code)
 	case "env":
-		for _, name := range []string{"FITZ_ROUTE", "FITZ_FENCING_TOKEN", "FITZ_OWNER_ID", "FITZ_BROKER_LIFETIME"} {
+		for _, name := range []string{"FITZ_ROUTE", "FITZ_KEY", "FITZ_FENCING_TOKEN", "FITZ_OWNER_ID", "FITZ_BROKER_LIFETIME"} {
 			fmt.Println(name, os.Getenv(name))
 		}
 	case "signals": // prints the signals that it gets

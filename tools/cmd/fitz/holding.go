@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -18,26 +18,58 @@ import (
 	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
-// holding is one run of "lease acquire".
+// holding is one run of "lease acquire" or "kv hold". Its comments say lease for both.
 type holding struct {
 	*app
 	terms   terms
 	command []string
+	taker   taker
 
-	lease   *fitz.Lease // once it is held
+	grant   grant // once it is held
 	telling sync.Mutex
+}
 
-	mu      sync.Mutex
-	refusal error // how the last attempt to acquire ended
+// A taker gets a lease or a held key.
+type taker interface {
+	// options returns the options that its client needs.
+	options() []fitz.Option
+	// take returns the grant. It calls waiting before it waits for another holder.
+	take(ctx context.Context, client *fitz.Client, waiting func()) (grant, error)
+}
+
+// grant is a lease or a held key.
+type grant struct {
+	handle
+	token uint64   // the fencing token
+	env   []string // further variables of the command
+}
+
+// handle is what *fitz.Lease and *fitz.HeldKey have in common.
+type handle interface {
+	Done() <-chan struct{}
+	Err() error
+	Deadline() time.Time
+	Release(context.Context) error
 }
 
 // event is something that happened to the lease, for programs.
 type event struct {
 	Event        string  `json:"event"`
 	Route        string  `json:"route"`
-	OwnerID      string  `json:"owner_id"`
+	Key          *string `json:"key,omitempty"`
+	OwnerID      string  `json:"owner_id,omitempty"`
 	FencingToken *uint64 `json:"fencing_token,omitempty"`
 	Reason       string  `json:"reason,omitempty"`
+}
+
+// hold takes a grant, and keeps it while a command runs, or without one until the program is interrupted.
+func (a *app) hold(t terms, taker taker, argv []string) error {
+	command, err := resolveCommand(argv)
+	if err != nil {
+		return err
+	}
+	h := &holding{app: a, terms: t, command: command, taker: taker}
+	return h.run()
 }
 
 func (h *holding) run() error {
@@ -50,59 +82,34 @@ func (h *holding) run() error {
 	signal.Notify(unread, syscall.SIGPIPE)
 	defer signal.Stop(unread)
 	client, err := unlessSignal(h.ctx, signals, func(ctx context.Context) (*fitz.Client, error) {
-		return h.connect(ctx, fitz.WithOwnerID(h.terms.owner), fitz.WithHooks(fitz.Hooks{Begin: h.begin}))
+		return h.connect(ctx, h.taker.options()...)
 	})
 	if client == nil {
 		return err
 	}
 	var warning sync.WaitGroup
-	warning.Go(func() { h.warn(client) })
+	if h.terms.key == nil { // a held key outlasts its session
+		warning.Go(func() { h.warn(client) })
+	}
 	defer warning.Wait()
-	defer func() { _ = client.Close() }() // the broker frees what is left
+	defer func() { _ = client.Close() }() // this frees what is left
 	if err != nil {
 		return err
 	}
-	h.lease, err = unlessSignal(h.ctx, signals, func(ctx context.Context) (*fitz.Lease, error) { return h.acquire(ctx, client.Lease()) })
+	h.grant, err = unlessSignal(h.ctx, signals, func(ctx context.Context) (grant, error) {
+		return h.taker.take(ctx, client, func() { _ = h.tell(h.stderr, "waiting", nil, "") }) // only a notice
+	})
 	if err != nil {
 		return err // a late grant is released by the SDK (L-73)
 	}
-	token := h.lease.FencingToken()
-	if err := h.tell(h.events(), "acquired", &token, ""); err != nil {
+	if err := h.tell(h.events(), "acquired", &h.grant.token, ""); err != nil {
 		_, failed := h.release()
 		return errors.Join(err, failed)
 	}
 	if h.command == nil {
 		return h.untilInterrupted(signals)
 	}
-	return h.withCommand(signals, token)
-}
-
-// acquire takes the lease, or waits for it when that was asked for.
-func (h *holding) acquire(ctx context.Context, leases *fitz.LeaseClient) (*fitz.Lease, error) {
-	lease, ok, err := leases.TryAcquire(ctx, h.terms.route, h.terms.ttl, nil)
-	if ok || err != nil {
-		return lease, err
-	}
-	if h.terms.wait == 0 {
-		return nil, fmt.Errorf("%w (use --wait to wait for it)", h.refused())
-	}
-	_ = h.tell(h.stderr, "waiting", nil, "") // only a notice
-	return leases.Acquire(ctx, h.terms.route, h.terms.ttl, &fitz.AcquireOptions{Wait: h.terms.wait})
-}
-
-// begin keeps how an attempt ended: TryAcquire reports that another owner has the lease, but not the answer of the broker.
-func (h *holding) begin(ctx context.Context, _ fitz.Operation) (context.Context, func(error)) {
-	return ctx, func(err error) {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.refusal = err
-	}
-}
-
-func (h *holding) refused() error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.refusal
+	return h.withCommand(signals)
 }
 
 // signalPatience is how long a signal waits for something that does not end, such as a write to a pipe that is not read. A second
@@ -152,17 +159,21 @@ func (h *holding) tell(w io.Writer, name string, token *uint64, reason string) e
 	h.telling.Lock()
 	defer h.telling.Unlock()
 	if h.json {
-		return h.printJSON(w, event{name, h.terms.route, h.terms.owner, token, reason})
+		return h.printJSON(w, event{name, h.terms.route, h.terms.key, h.terms.owner, token, reason})
 	}
 	route := display.Text(h.terms.route)
 	line := name + " " + route + " as " + display.Text(h.terms.owner)
+	if h.terms.key != nil {
+		route += " " + encoding{}.word(*h.terms.key)
+		line = name + " " + route
+	}
 	switch {
 	case name == "acquired" && h.command != nil, name == "released":
 		return nil
 	case name == "waiting":
 		line = "fitz: waiting for " + route
 	case name == "lost":
-		line = "fitz: lost " + route + ": " + reason
+		line = "fitz: lost " + route + ": " + display.Text(reason)
 	case name == "going_away":
 		line = "fitz: the broker is going away: " + display.Text(reason)
 	case token != nil:
@@ -173,18 +184,20 @@ func (h *holding) tell(w io.Writer, name string, token *uint64, reason string) e
 }
 
 // tellLost reports why the lease is lost. The exit code reports it too, so that nothing is left to do when this cannot be read.
-func (h *holding) tellLost() {
-	reason := fitz.LeaseLostExpired // of a lease that could not be renewed so far
-	if lost := (*fitz.LeaseLost)(nil); errors.As(h.lease.Err(), &lost) {
-		reason = lost.Reason
+func (h *holding) tellLost(cause error) {
+	reason := string(fitz.LeaseLostExpired) // of a lease that could not be renewed so far
+	if lost := (*fitz.LeaseLost)(nil); errors.As(cause, &lost) {
+		reason = string(lost.Reason)
+	} else if lost := (*fitz.Error)(nil); errors.As(cause, &lost) {
+		reason = lost.Text
 	}
-	_ = h.tell(h.stderr, "lost", nil, string(reason))
+	_ = h.tell(h.stderr, "lost", nil, reason)
 }
 
 // untilInterrupted holds the lease without a command.
 func (h *holding) untilInterrupted(signals <-chan os.Signal) error {
 	select {
-	case <-h.lease.Done():
+	case <-h.grant.Done():
 	case <-signals:
 	case <-h.ctx.Done():
 	}
@@ -197,10 +210,13 @@ func (h *holding) untilInterrupted(signals <-chan os.Signal) error {
 
 // release gives the lease back, and reports whether it was lost before. Without an answer the end of the session does.
 func (h *holding) release() (lost bool, err error) {
-	failed := h.lease.Release(context.WithoutCancel(h.ctx))
+	failed := h.grant.Release(context.WithoutCancel(h.ctx))
 	switch {
-	case errors.Is(h.lease.Err(), fitz.ErrLeaseLost):
-		h.tellLost()
+	case errors.Is(h.grant.Err(), fitz.ErrLeaseLost):
+		h.tellLost(h.grant.Err())
+		return true, nil
+	case errors.Is(failed, fitz.ErrKVHoldLost):
+		h.tellLost(failed)
 		return true, nil
 	case failed != nil:
 		h.note("release: %v", failed)
@@ -214,26 +230,26 @@ const headStart = 20 * time.Millisecond
 
 // left is the time for which the command may run at most, until just before the local deadline (L-95), on the clock of the SDK, which runs
 // on while the machine is suspended where it can. It is valid after a loss, too.
-func (h *holding) left() time.Duration { return time.Until(h.lease.Deadline()) - headStart }
+func (h *holding) left() time.Duration { return time.Until(h.grant.Deadline()) - headStart }
 
 // held reports whether the command may run: the lease is held, and there is time to end the command before it is not (L-104).
-func (h *holding) held() bool { return h.lease.Err() == nil && h.left() > h.terms.lead }
+func (h *holding) held() bool { return h.grant.Err() == nil && h.left() > h.terms.lead }
 
 // look is how long to wait at most before looking at the clock again: timers may stop while the machine is suspended, so that a
 // long one would fire late (L-104).
 const look = time.Second
 
 // withCommand runs the command while the lease is held.
-func (h *holding) withCommand(signals <-chan os.Signal, token uint64) error {
+func (h *holding) withCommand(signals <-chan os.Signal) error {
 	stdout, _ := h.stdout.(*os.File)
 	stderr, _ := h.stderr.(*os.File)
 	lost := make(chan struct{})
 	if !h.held() { // before anything relied on it
-		h.tellLost()
+		h.tellLost(h.grant.Err())
 		return ended(exitLost)
 	}
 	j, err := job.Start(job.Options{
-		Argv: h.command, Env: h.commandEnv(token), Stdin: h.stdin, Stdout: stdout, Stderr: stderr,
+		Argv: h.command, Env: h.commandEnv(), Stdin: h.stdin, Stdout: stdout, Stderr: stderr,
 		Resume: func() bool { return h.heldAgain(lost) },
 	})
 	if err != nil {
@@ -270,13 +286,9 @@ func (h *holding) heldAgain(lost <-chan struct{}) bool {
 }
 
 // commandEnv is the environment of the command.
-func (h *holding) commandEnv(token uint64) []string {
-	return append(h.environ,
-		"FITZ_ROUTE="+h.terms.route,
-		"FITZ_FENCING_TOKEN="+strconv.FormatUint(token, 10),
-		"FITZ_BROKER_LIFETIME="+h.lease.BrokerLifetime(),
-		"FITZ_OWNER_ID="+h.terms.owner,
-	)
+func (h *holding) commandEnv() []string {
+	common := []string{"FITZ_ROUTE=" + h.terms.route, "FITZ_FENCING_TOKEN=" + strconv.FormatUint(h.grant.token, 10)}
+	return slices.Concat(h.environ, common, h.grant.env)
 }
 
 // supervise passes signals on until the command has ended. False: the lease is lost, or too near to its deadline. A command whose end is
@@ -288,20 +300,20 @@ func (h *holding) supervise(j *job.Job, signals <-chan os.Signal) bool {
 		select {
 		case <-j.Exited():
 			timer.Stop()
-			return h.lease.Err() == nil
+			return h.grant.Err() == nil
 		case s := <-signals:
 			_ = j.Signal(s) // a group that has ended is noticed above
 		case <-stopped:
 			stopped = nil
 			_ = j.Terminate()
-		case <-h.lease.Done():
+		case <-h.grant.Done():
 		case <-timer.C:
 		}
 		timer.Stop()
 	}
 	select {
 	case <-j.Exited(): // in the last moment
-		return h.lease.Err() == nil
+		return h.grant.Err() == nil
 	default:
 		return false
 	}
@@ -320,7 +332,7 @@ func (h *holding) endCommand(j *job.Job, signals <-chan os.Signal) {
 	told := make(chan struct{})
 	go func() { // the reader may hang, and the command must end all the same
 		defer close(told)
-		h.tellLost()
+		h.tellLost(h.grant.Err())
 	}()
 	for left() > 0 {
 		timer := time.NewTimer(min(left(), look))

@@ -150,8 +150,8 @@ func (*kvPutCmd) Help() string {
 
 // Run sets one value.
 func (c *kvPutCmd) Run(a *app) error {
-	if longest := bounds.KVTTLMsMax * time.Millisecond; c.TTL < 0 || c.TTL > longest {
-		return usage("--ttl must be 0 to %v, not %v", longest, c.TTL)
+	if err := checkKeyTTL(c.TTL); err != nil {
+		return err
 	}
 	route := c.Pair.Args.Route
 	return c.Pair.store(a, func(ctx context.Context, kv *fitz.KVClient, p fitz.KVPair) error {
@@ -163,6 +163,14 @@ func (c *kvPutCmd) Run(a *app) error {
 		object["version"] = version
 		return a.done(object)
 	})
+}
+
+// checkKeyTTL reports why a duration cannot be the TTL of a key.
+func checkKeyTTL(ttl time.Duration) error {
+	if longest := bounds.KVTTLMsMax * time.Millisecond; ttl < 0 || ttl > longest {
+		return usage("--ttl must be 0 to %v, not %v", longest, ttl)
+	}
+	return nil
 }
 
 type kvInsertCmd struct {
@@ -273,7 +281,7 @@ type kvWatchCmd struct {
 // Help is the long help text.
 func (*kvWatchCmd) Help() string {
 	return `For a single route, each changed key prints "ROUTE put KEY VALUE" or "ROUTE del KEY". This shows state, not history: a value that
-is overwritten quickly may not appear. The keys are reread after every commit, so use --prefix or --routes for a large keyspace.
+is overwritten quickly may not appear. The keys are read once and kept in memory, so use --prefix or --routes for a large keyspace.
 
 For a pattern with wildcards, each commit prints "ROUTE changed", and gaps are reported as for notices.
 A line on standard error confirms the subscription. The watch survives broker restarts.`

@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
-	"unicode/utf8"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -31,18 +30,21 @@ type operation struct {
 	line      int
 	name, key string
 	value     []byte // or the end of a range
+	ttl       time.Duration
+
+	singleQuoted bool // see splitWords
 }
 
 func (o operation) apply(ctx context.Context, tx *fitz.KVTransaction) error {
 	switch o.name {
 	case opInsert:
-		return tx.Insert(ctx, o.key, o.value)
+		return tx.InsertWithTTL(ctx, o.key, o.value, o.ttl)
 	case opDel:
 		return tx.Delete(ctx, o.key)
 	case opDelRange:
 		return tx.DeleteRange(ctx, o.key, string(o.value))
 	}
-	return tx.Put(ctx, o.key, o.value)
+	return tx.PutWithTTL(ctx, o.key, o.value, o.ttl)
 }
 
 // batch is the operations of one transaction. They are gathered before it begins, so that a slow input keeps no other writer waiting.
@@ -91,12 +93,13 @@ type kvApplyCmd struct {
 func (*kvApplyCmd) Help() string {
 	return `Each line is one of these, or is empty, or begins with #:
 
-	put KEY VALUE
-	insert KEY VALUE       fails if the key exists
-	del KEY                also succeeds when it is absent
-	del-range START END    removes the keys with START <= key < END
+	put KEY VALUE [--ttl DURATION]
+	insert KEY VALUE [--ttl DURATION]    fails if the key exists
+	del KEY                              also succeeds when it is absent
+	del-range START END                  removes the keys with START <= key < END
 
-A word in double quotes has the escapes of Go, such as "two words\n" or "\xff". The lines are read to their end and applied in one
+A word in double quotes has the escapes of Go, such as "two words\n" or "\xff". Single quotes are data, and cause a warning.
+A TTL counts from the commit. The lines are read to their end and applied in one
 transaction, which holds ` + budget + `. After a failure nothing is changed, unless the exit code is 75.`
 }
 
@@ -112,8 +115,10 @@ func (c *kvApplyCmd) Run(a *app) error {
 	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		var b batch
+		var quotes quoteWarning
 		err := readLines(ctx, source, documentLines, c.parse, func(operations []operation) error {
 			for _, o := range operations {
+				quotes.add(o.line, o.singleQuoted)
 				if !b.add(o) {
 					return usage("line %d: a transaction holds at most %s", o.line, budget)
 				}
@@ -123,6 +128,7 @@ func (c *kvApplyCmd) Run(a *app) error {
 		if err != nil {
 			return err
 		}
+		quotes.print(a)
 		if err := b.commit(ctx, client, c.Route); err != nil {
 			return err
 		}
@@ -131,14 +137,19 @@ func (c *kvApplyCmd) Run(a *app) error {
 }
 
 func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
-	words, err := splitWords(text)
+	words, singleQuoted, err := splitWords(text)
 	if err != nil || len(words) == 0 {
 		return o, err
 	}
-	o = operation{line: number, name: strings.ToLower(words[0])}
+	o = operation{line: number, name: strings.ToLower(words[0]), singleQuoted: singleQuoted}
 	wanted, known := operands[o.name]
 	if !known {
 		return o, fmt.Errorf("%.40q is not one of put, insert, del and del-range", words[0])
+	}
+	if o.name == opPut || o.name == opInsert {
+		if words, o.ttl, err = cutTTL(words, 1+len(wanted)); err != nil {
+			return o, err
+		}
 	}
 	if len(words) != 1+len(wanted) {
 		return o, fmt.Errorf("%s takes %s; a word with spaces needs double quotes", o.name, strings.Join(wanted, " and "))
@@ -154,32 +165,4 @@ func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
 		err = errors.New("the range's start must be less than its end")
 	}
 	return o, err
-}
-
-const blanks = " \t"
-
-var errQuotes = errors.New("a quoted word is unterminated, has an invalid escape or invalid UTF-8, or is not followed by a space")
-
-// splitWords is the reverse of encoding.word for a line. A comment has no words.
-func splitWords(text string) (words []string, err error) {
-	if strings.HasPrefix(strings.TrimLeft(text, blanks), "#") {
-		return nil, nil
-	}
-	for {
-		if text = strings.TrimLeft(text, blanks); text == "" {
-			return words, nil
-		}
-		if text[0] != '"' {
-			end := strings.IndexAny(text+" ", blanks)
-			words, text = append(words, text[:end]), text[end:]
-			continue
-		}
-		quoted, err := strconv.QuotedPrefix(text)
-		text = text[len(quoted):]
-		if err != nil || !utf8.ValidString(quoted) || strings.IndexAny(text+" ", blanks) != 0 {
-			return nil, errQuotes
-		}
-		word, _ := strconv.Unquote(quoted) // it was checked
-		words = append(words, word)
-	}
 }

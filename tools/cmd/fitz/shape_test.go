@@ -41,6 +41,8 @@ var uses = []use{
 	{command: "rpc ls", args: "rpc://** @"},
 	{command: "kv insert", args: "kv://r/a/k a b", changes: wire.TypeKVWrite},
 	{command: "kv put", args: "kv://r/a/k c d", changes: wire.TypeKVWrite},
+	{command: "kv incr", args: "kv://r/a/k n -2", changes: wire.TypeKVIncrement},
+	{command: "kv hold", args: "kv://r/a/k leader -- true"},
 	{command: "kv get", args: "kv://r/a/k a"},
 	{command: "kv ls", args: "kv://r/a/k"},
 	{command: "kv keys", args: "kv://r/a/k @"},
@@ -90,7 +92,7 @@ func (u use) line() string { return u.command + " " + u.args }
 
 // yields reports whether standard output belongs to something else.
 func (u use) yields() bool {
-	return u.command == "lease acquire" || u.command == "queue work" || u.command == "backup"
+	return u.command == "lease acquire" || u.command == "kv hold" || u.command == "queue work" || u.command == "backup"
 }
 
 // commands returns the commands of the seven domains and of operators by their names.
