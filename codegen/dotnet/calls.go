@@ -112,7 +112,11 @@ func (f *file) call(m *descriptor.Method) {
 	const indent = "            "
 	var arguments, options []string
 	for _, v := range m.Arguments {
-		arguments = append(arguments, parseField(v))
+		argument := parseField(v)
+		if isKey(m, v) {
+			argument += ".ToArray()"
+		}
+		arguments = append(arguments, argument)
 	}
 	for _, v := range m.Options {
 		options = append(options, f.property(v)+" = "+parseField(v))

@@ -60,13 +60,20 @@ func returnType(m *descriptor.Method) string {
 	return "Task"
 }
 
+// isKey reports whether an argument is a key of KV, to whose type both strings and bytes convert.
+func isKey(m *descriptor.Method, v *descriptor.Value) bool {
+	return m.Domain.Name == "kv" && v.Name == "key" && v.Shape == descriptor.Bytes
+}
+
 // header writes the documentation of a method and returns its name and parameters. Bytes have the given type.
 func (f *file) header(m *descriptor.Method, bytes string, doc ...string) string {
 	f.summary("    ", doc...)
 	parameters := ""
 	for _, v := range m.Arguments {
 		typ := fieldType(v)
-		if v.Shape == descriptor.Bytes {
+		if isKey(m, v) {
+			typ = "KvKey"
+		} else if v.Shape == descriptor.Bytes {
 			typ = bytes
 		}
 		parameters += typ + " " + parameter(v.Name) + ", "
@@ -94,6 +101,8 @@ func (f *file) method(m *descriptor.Method) {
 		call = "AskWithFilesAsync(" + operation + ", Request(), options.Attachment"
 	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
 		call = "AskWithFilesAsync(" + operation + ", Request(), null"
+	} else if m.Domain.Name == "kv" && m.WaitsForWriter { // retried while the broker is busy, like a put
+		call = "WriteAsync(" + operation + ", Request()"
 	}
 	ask := "await Engine." + call + ", cancellationToken).ConfigureAwait(Loop.IsCurrent)"
 	switch {
@@ -117,12 +126,13 @@ func (f *file) method(m *descriptor.Method) {
 
 // stringOverload writes the twin of a method that takes strings in place of bytes.
 func (f *file) stringOverload(m *descriptor.Method) {
-	if !slices.ContainsFunc(m.Arguments, func(v *descriptor.Value) bool { return v.Shape == descriptor.Bytes }) {
+	isBytes := func(v *descriptor.Value) bool { return v.Shape == descriptor.Bytes && !isKey(m, v) }
+	if !slices.ContainsFunc(m.Arguments, isBytes) {
 		return
 	}
 	arguments := ""
 	for _, v := range m.Arguments {
-		if v.Shape == descriptor.Bytes {
+		if isBytes(v) {
 			arguments += "System.Text.Encoding.UTF8.GetBytes(" + parameter(v.Name) + "), "
 		} else {
 			arguments += parameter(v.Name) + ", "

@@ -91,7 +91,11 @@ internal sealed record Arguments
     public int? Count { get; init; }
     public int? N { get; init; }
     public int? InFlight { get; init; }
-    public int? Queue { get; init; }
+    public JsonValue? Queue { get; init; } // a number for a client, and a route for a consumer
+    public string[] Keys { get; init; } = [];
+    public string? Order { get; init; }
+    public uint Window { get; init; }
+    public long Amount { get; init; }
     public int? StatusEvents { get; init; }
     public int? PageSize { get; init; }
     public int? Buffer { get; init; }
@@ -128,6 +132,9 @@ internal sealed record Arguments
     public int? Transfers { get; init; }
     public int? MaxMessages { get; init; }
     public int? MaxBytes { get; init; }
+
+    [JsonIgnore]
+    public DateTimeOffset? Since => SinceMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 
     /// <summary>Null and absent mean the same.</summary>
     public static Arguments Read(JsonObject? args)

@@ -98,11 +98,7 @@ internal static partial class Commands
         ["lease.status"] = Answer(call =>
         {
             Lease lease = call.Handle<Lease>();
-            JsonObject result = Write(lease);
-            result["state"] = Driver.Word(lease.State);
-            if (lease.State == LeaseState.Held) result["deadline_ms"] = Math.Floor(lease.Remaining.TotalMilliseconds);
-            if (lease.Lost is { } lost) result["why"] = Driver.Describe(lost);
-            return result;
+            return WithState(Write(lease), lease.State, lease.Remaining, lease.Lost);
         }),
         ["lease.query"] = async call =>
         {
@@ -170,7 +166,7 @@ internal static partial class Commands
         {
             RpcClient rpc = call.Client.Rpc;
             byte[] body = Convert.FromHexString(call.Args.Bytes);
-            Follow(call, closed => rpc.StreamAsync(call.Args.Route, body, Limit(call), closed), Write);
+            Follow(call, closed => rpc.StreamAsync(call.Args.Route, body, Calling(call), closed), Write);
         }),
         ["rpc.serve"] = Done(Served.ServeAsync),
         ["rpc.send"] = Done(call =>
@@ -190,6 +186,14 @@ internal static partial class Commands
         ["kv.insert"] = Done(InsertAsync),
         ["kv.delete"] = Done(DeleteAsync),
         ["kv.get_entry"] = GetEntryAsync,
+        ["kv.get_many"] = GetManyAsync,
+        ["kv.hold"] = HoldKeyAsync,
+        ["kv.held"] = Answer(call =>
+        {
+            HeldKey held = call.Handle<HeldKey>();
+            return WithState(new() { ["version"] = Text(held.Version) }, held.State, held.Remaining, held.Lost);
+        }),
+        ["kv.release"] = Done(call => call.Handle<HeldKey>().ReleaseAsync(call.CancellationToken)),
         ["kv.set"] = SetAsync,
         ["kv.delete_if"] = Done(call => call.Client.Kv.DeleteIfAsync(
             call.Args.Route, Key(call), call.Args.Version, Writing(call), call.CancellationToken)),
@@ -220,6 +224,7 @@ internal static partial class Commands
         ["queue.close"] = Done(call => call.Handle<Consuming>().Consumer.Close()),
 
         ["stream.append"] = AppendAsync,
+        ["stream.consume"] = Done(Consuming.ConsumeStreamsAsync),
         ["stream.writer"] = Done(call =>
             call.Keep(call.Client.Stream.Writer(call.Args.Route, call.Args.Offset, Writing(call)))),
         ["stream.read"] = Done(ReadRecords),
@@ -375,7 +380,7 @@ internal static partial class Commands
         options.RequestTimeout = Arguments.Time(args.RequestTimeoutMs, options.RequestTimeout);
         options.CloseTimeout = Arguments.Time(args.CloseTimeoutMs, options.CloseTimeout);
         options.InFlight = args.InFlight ?? options.InFlight;
-        options.Queue = args.Queue ?? options.Queue;
+        options.Queue = args.Queue?.GetValue<int>() ?? options.Queue;
         options.QueueBytes = args.QueueBytes ?? options.QueueBytes;
         options.MaxFrame = args.MaxFrame ?? options.MaxFrame;
         options.StatusEvents = args.StatusEvents ?? options.StatusEvents;
@@ -431,6 +436,15 @@ internal static partial class Commands
             if (lease.Lost is { } lost) call.Emit("lease.lost", Driver.Describe(lost));
         });
         return Write(lease);
+    }
+
+    /// <summary>Adds the state of a lease or a held key to a result.</summary>
+    private static JsonObject WithState(JsonObject result, LeaseState state, TimeSpan remaining, FitzException? lost)
+    {
+        result["state"] = Driver.Word(state);
+        if (state == LeaseState.Held) result["deadline_ms"] = Math.Floor(remaining.TotalMilliseconds);
+        if (lost is not null) result["why"] = Driver.Describe(lost);
+        return result;
     }
 
     private static JsonObject Write(Lease lease) => new()
@@ -542,15 +556,18 @@ internal static partial class Commands
     {
         using MemoryStream? sink = call.Args.Download ? new() : null;
         CallOptions options =
-            Limit(call) with { Upload = call.Args.Source is null ? null : SourceOf(call), Download = sink };
+            Calling(call) with { Upload = call.Args.Source is null ? null : SourceOf(call), Download = sink };
         JsonObject result =
             Write(await call.Client.Rpc.CallAsync(call.Args.Route, Body(call), options, call.CancellationToken));
         if (sink is not null) result["downloaded"] = Hex(sink.ToArray());
         return result;
     }
 
-    private static CallOptions Limit(Call call) =>
-        new() { Timeout = call.Args.TimeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null };
+    private static CallOptions Calling(Call call) => new()
+    {
+        Timeout = call.Args.TimeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+        Headers = call.Args.Headers,
+    };
 
     private static JsonObject Write(byte[] body) => new() { ["bytes"] = Convert.ToHexStringLower(body) };
 

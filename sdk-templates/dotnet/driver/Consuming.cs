@@ -31,6 +31,32 @@ internal sealed class Consuming
             call.CancellationToken);
     }
 
+    public static async Task ConsumeStreamsAsync(Call call)
+    {
+        Arguments args = call.Args;
+        Consuming consuming = call.Keep(new Consuming());
+        var defaults = new StreamConsumeOptions();
+        var options = new StreamConsumeOptions
+        {
+            Order = args.Order is null ? null : Enum.Parse<StreamConsumerOrder>(args.Order, ignoreCase: true),
+            Start = args.Start == "" ? null : Enum.Parse<StreamConsumerStart>(args.Start, ignoreCase: true),
+            Since = args.Since,
+            Types = args.Types,
+            ExceptTypes = args.ExceptTypes,
+            TypePrefix = args.TypePrefix,
+            Window = args.Window,
+            Concurrency = args.Concurrency ?? defaults.Concurrency,
+            Reservation = Arguments.Time(args.ReservationMs, defaults.Reservation),
+            Timeout = Arguments.Time(args.TimeoutMs, defaults.Timeout),
+        };
+        consuming.Consumer = await call.Client.Stream.ConsumeAsync(
+            args.Selector,
+            args.Queue?.GetValue<string>() ?? "",
+            (message, working) => consuming.HandleAsync(call, message, working),
+            options,
+            call.CancellationToken);
+    }
+
     public void Finish(Arguments args)
     {
         if (!_handlers.TryRemove(args.Message, out TaskCompletionSource<Arguments>? end))

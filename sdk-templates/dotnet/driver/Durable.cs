@@ -55,7 +55,31 @@ internal static partial class Commands
     private static async Task<JsonObject?> GetEntryAsync(Call call)
     {
         KvEntry? entry = await call.Client.Kv.GetEntryAsync(call.Args.Route, Key(call), call.CancellationToken);
-        if (entry is null) return null;
+        return Write(entry);
+    }
+
+    private static async Task<JsonObject?> GetManyAsync(Call call)
+    {
+        KvKey[] keys = [.. call.Args.Keys.Select(key => (KvKey)Bytes(key))];
+        IReadOnlyList<KvEntry?> all = await call.Client.Kv.GetManyAsync(call.Args.Route, keys, call.CancellationToken);
+        return new() { ["items"] = new JsonArray([.. all.Select(entry => Write(entry))]) };
+    }
+
+    private static async Task<JsonObject?> HoldKeyAsync(Call call)
+    {
+        var options = new HoldOptions { Wait = call.Args.WaitMs is { } ms ? Arguments.Time(ms) : null };
+        HeldKey held = call.Keep(await call.Client.Kv.HoldAsync(
+            call.Args.Route, Key(call), Body(call), Ttl(call), options, call.CancellationToken));
+        held.LostToken.Register(() =>
+        {
+            if (held.Lost is { } lost) call.Emit("kv.lost", Driver.Describe(lost));
+        });
+        return new() { ["version"] = Text(held.Version) };
+    }
+
+    private static JsonObject Write(KvEntry? entry)
+    {
+        if (entry is null) return [];
         var result = new JsonObject
         {
             ["bytes"] = Hex(entry.Value),
@@ -80,16 +104,28 @@ internal static partial class Commands
         return new() { ["version"] = Text(version) };
     }
 
-    private static Task PutAsync(Call call) =>
-        (call.Args.Attachment is { } attachment
-            ? Transaction(call)?.PutAttachmentAsync(Key(call), Body(call), attachment, call.CancellationToken)
-            : Transaction(call)?.PutAsync(Key(call), Body(call), call.CancellationToken))
-            ?? call.Client.Kv.PutAsync(call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
+    private static Task PutAsync(Call call)
+    {
+        (KvKey key, byte[] value, CancellationToken token) = (Key(call), Body(call), call.CancellationToken);
+        return Transaction(call) switch
+        {
+            null => call.Client.Kv.PutAsync(call.Args.Route, key, value, Writing(call), token),
+            var tx when call.Args.Attachment is { } attachment => tx.PutAttachmentAsync(key, value, attachment, token),
+            var tx when call.Args.TtlMs is not null => tx.PutWithTtlAsync(key, value, Ttl(call), token),
+            var tx => tx.PutAsync(key, value, token),
+        };
+    }
 
-    private static Task InsertAsync(Call call) =>
-        Transaction(call)?.InsertAsync(Key(call), Body(call), call.CancellationToken)
-            ?? call.Client.Kv.InsertAsync(
-                call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
+    private static Task InsertAsync(Call call)
+    {
+        (KvKey key, byte[] value, CancellationToken token) = (Key(call), Body(call), call.CancellationToken);
+        return Transaction(call) switch
+        {
+            null => call.Client.Kv.InsertAsync(call.Args.Route, key, value, Writing(call), token),
+            var tx when call.Args.TtlMs is not null => tx.InsertWithTtlAsync(key, value, Ttl(call), token),
+            var tx => tx.InsertAsync(key, value, token),
+        };
+    }
 
     private static Task DeleteAsync(Call call) =>
         Transaction(call)?.DeleteAsync(Key(call), call.CancellationToken)
@@ -145,6 +181,7 @@ internal static partial class Commands
             "insert" => commit.Insert(part.Route, key, bytes, new() { Ttl = ttl }),
             "delete" => commit.Delete(part.Route, key, new() { IfVersion = part.IfVersion }),
             "check" => commit.Check(part.Route, key, part.Version),
+            "increment" => commit.Increment(part.Route, key, part.Amount, new() { Ttl = ttl }),
             "append" => commit.Append(part.Route, Entry(part), new() { ExpectedOffset = part.ExpectedOffset }),
             "send" => commit.Send(part.Route, Job(part)),
             _ => throw new FailureException($"there is no such kind of part: {part.Kind}"),
@@ -199,12 +236,14 @@ internal static partial class Commands
             ["attempt"] = message.Attempt,
             ["max_attempts"] = message.MaxAttempts ?? 0,
             ["sent_at_ms"] = Text((ulong)message.SentAt.ToUnixTimeMilliseconds()),
-            ["headers"] = new JsonObject(
-                message.Headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value))),
+            ["headers"] = Write(message.Headers),
             ["last_error"] = message.LastError,
         };
         return With(result, message.Attachment);
     }
+
+    public static JsonObject Write(IReadOnlyDictionary<string, string> headers) =>
+        new(headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value)));
 
     private static QueueMessage Message(Call call) => call.Driver.Messages.GetValueOrDefault(call.Args.Message)
         ?? throw new FailureException($"there is no such message: {call.Args.Message}");
@@ -221,7 +260,7 @@ internal static partial class Commands
     }
 
     private static StreamEntry Entry(Arguments args) =>
-        new(Bytes(args.Bytes)) { Metadata = Bytes(args.Metadata), Type = args.Type };
+        new(Bytes(args.Bytes)) { Metadata = Bytes(args.Metadata), Type = args.Type, Headers = args.Headers };
 
     private static void ReadRecords(Call call)
     {
@@ -230,7 +269,7 @@ internal static partial class Commands
         {
             From = args.From,
             FromEnd = args.FromEnd,
-            Since = args.SinceMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null,
+            Since = args.Since,
             DataId = args.DataId,
             FailOnRemoved = args.FailOnRemoved,
             Types = args.Types,
@@ -257,6 +296,8 @@ internal static partial class Commands
         ["bytes"] = Hex(record.Body),
         ["metadata"] = Hex(record.Metadata),
         ["created_at_ms"] = record.CreatedAt.ToUnixTimeMilliseconds(),
+        ["type"] = record.Type,
+        ["headers"] = Write(record.Headers),
     };
 
     private static JsonObject Write(StreamInfo info) => new()

@@ -38,6 +38,7 @@ internal sealed class Served
             ["request"] = number,
             ["route"] = request.Route,
             ["bytes"] = Convert.ToHexStringLower(request.Body.Span),
+            ["headers"] = Commands.Write(request.Headers),
         };
         if (request.Budget is { } budget) began["budget_ms"] = budget.TotalMilliseconds;
         call.Emit("rpc.request", Commands.With(began, request.Attachment));

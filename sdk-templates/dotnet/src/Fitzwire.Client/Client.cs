@@ -106,6 +106,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         new Publisher(engine),
         new RpcSessions(),
         new Transactions(),
+        new Holds(engine),
         new Coverage(engine),
         new Consumers(),
         new Outboxes(engine),
@@ -287,10 +288,10 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         Engine.Loop.CallAsync(() => Signals.RunUntilAsync(Engine, _shutdown!, cancellationToken));
 
     /// <summary>
-    /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
-    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are cancelled,
-    /// and the messages of consumers are released without using an attempt. A connected client flushes its outboxes,
-    /// and messages that remain in them are logged.
+    /// Releases every lease and held key of the client, ends its subscriptions and its session, and waits for that, all
+    /// within the close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are
+    /// cancelled, and the messages of consumers are released without using an attempt. A connected client flushes its
+    /// outboxes, and messages that remain in them are logged.
     /// </summary>
     public virtual async ValueTask DisposeAsync()
     {

@@ -82,7 +82,7 @@ internal sealed class Shutdown(Engine engine)
         await _clock.OrCancelled(CloseAsync(), cancellationToken);
     }
 
-    /// <summary>Releases every lease, and ends everything.</summary>
+    /// <summary>Releases every lease and held key, and ends everything.</summary>
     public Task CloseAsync()
     {
         return _closing ??= EndAsync();
@@ -98,7 +98,9 @@ internal sealed class Shutdown(Engine engine)
             {
                 Task confirmed = session.Window.ConfirmAsync(timeout / 2);
                 Task released = ReleaseMessagesAsync(session, timeout / 2);
+                Task freed = ReleaseKeysAsync(closed, timeout / 2);
                 await ReleaseLeasesAsync(session, timeout / 2);
+                await freed;
                 await released;
                 await confirmed;
             }
@@ -134,6 +136,13 @@ internal sealed class Shutdown(Engine engine)
     private async Task ReleaseMessagesAsync(Session session, TimeSpan most)
     {
         Task released = Clock.All(_consumers.Running.Select(consumer => consumer.ReleaseAsync(session, most / 2)));
+        if (!released.IsCompleted) await _clock.AtMost(most, released);
+    }
+
+    /// <summary>Releases the held keys, and cancels the waits for others. It waits at most for that time.</summary>
+    private async Task ReleaseKeysAsync(FitzException closed, TimeSpan most)
+    {
+        Task released = engine.State<Holds>().CloseAsync(closed);
         if (!released.IsCompleted) await _clock.AtMost(most, released);
     }
 

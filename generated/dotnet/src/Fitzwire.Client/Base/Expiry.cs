@@ -4,7 +4,7 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>The client's own deadline for a lease or a reservation.</summary>
+/// <summary>The client's own deadline for a lease, a held key or a reservation.</summary>
 internal static class Expiry
 {
     /// <summary>

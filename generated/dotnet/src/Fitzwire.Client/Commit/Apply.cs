@@ -73,15 +73,16 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             CommitApplyRequest request = ForBroker(engine.Latest, Request(engine));
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
-            object? traced = Propagation.Traced(request);
+            if (Telemetry.Sender is not null) await engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            object? traced = Propagation.Traced(request, records: engine.Latest is { HasStreamControl: true });
             request = await Packing
                 .FitAsync(
                     engine, Operations.CommitApply, request, traced, route, attachments, OfPart, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             return await engine.Loop.Do(() => around(Send)).ConfigureAwait(Loop.IsCurrent);
 
-            Task<IReadOnlyList<ulong>> Send() =>
-                Writing.RetryAsync(engine, Operations.CommitApply, request, begins: false, SendIn, cancellationToken);
+            Task<IReadOnlyList<ulong>> Send() => Writing.RetryAsync(
+                engine, Operations.CommitApply, request, repeatable: false, SendIn, cancellationToken);
 
             async Task<IReadOnlyList<ulong>> SendIn(Session session) => Results(
                 session,

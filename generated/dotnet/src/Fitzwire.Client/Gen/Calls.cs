@@ -21,7 +21,7 @@ public static partial class Methods
         }
         if (name == "kv.increment")
         {
-            var r = await client.Kv.IncrementAsync(Parse<string>(v["route"]!), ParseBytes(v["key"]!), Parse<long>(v["amount"]!), new KvIncrementOptions { Ttl = v["ttl"] is { } _someTtl ? Units.Time(Parse<ulong>(_someTtl), 1) : default(TimeSpan), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), Wait = v["wait"] is { } _someWait ? Units.Time(Parse<ulong>(_someWait), 1) : default(TimeSpan?) }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Kv.IncrementAsync(Parse<string>(v["route"]!), ParseBytes(v["key"]!).ToArray(), Parse<long>(v["amount"]!), new KvIncrementOptions { Ttl = v["ttl"] is { } _someTtl ? Units.Time(Parse<ulong>(_someTtl), 1) : default(TimeSpan), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), Wait = v["wait"] is { } _someWait ? Units.Time(Parse<ulong>(_someWait), 1) : default(TimeSpan?) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.send")

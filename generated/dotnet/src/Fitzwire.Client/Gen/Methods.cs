@@ -580,7 +580,7 @@ public partial class KvClient
     /// <param name="amount">What to add. It may be negative.</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public virtual async Task<long> IncrementAsync(string route, ReadOnlyMemory<byte> key, long amount, KvIncrementOptions? options = null, CancellationToken cancellationToken = default)
+    public virtual async Task<long> IncrementAsync(string route, KvKey key, long amount, KvIncrementOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new();
         Wire.KvIncrementRequest Request() => Failures.Before("kv.increment", route, () =>
@@ -595,24 +595,9 @@ public partial class KvClient
                 Wait = options.Wait is { } _someWait ? Units.Of<uint>("Wait", _someWait, 1) : null,
             };
         });
-        Wire.KvIncrementReply _reply = await Engine.AskAsync(Wire.Operations.KvIncrement, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.KvIncrementReply _reply = await Engine.WriteAsync(Wire.Operations.KvIncrement, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return _reply.Value;
     }
-
-    /// <summary>
-    /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
-    /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
-    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
-    /// broker lacks the capability kv_control.
-    /// This overload sends strings as UTF-8.
-    /// </summary>
-    /// <param name="route">The keyspace.</param>
-    /// <param name="key">The key. The limit is 16384 bytes (kv_key_bytes_max).</param>
-    /// <param name="amount">What to add. It may be negative.</param>
-    /// <param name="options">The options, or null for the defaults.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    public virtual Task<long> IncrementAsync(string route, string key, long amount, KvIncrementOptions? options = null, CancellationToken cancellationToken = default) =>
-        IncrementAsync(route, System.Text.Encoding.UTF8.GetBytes(key), amount, options, cancellationToken);
 }
 
 /// <summary>The options of queue.send.</summary>

@@ -14,6 +14,12 @@ public sealed record KvEntry(ReadOnlyMemory<byte> Value, ulong Version)
 
     /// <summary>The attachment that it was written with.</summary>
     public Attachment? Attachment { get; init; }
+
+    internal static KvEntry Of(byte[] value, ulong version, ulong expiresAt, Files files) => new(value, version)
+    {
+        ExpiresAt = expiresAt > 0 ? Conversions.Instant(expiresAt) : null,
+        Attachment = files.Attachment,
+    };
 }
 
 /// <summary>How to set a key.</summary>

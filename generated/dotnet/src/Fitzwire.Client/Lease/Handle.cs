@@ -26,11 +26,7 @@ public class Lease : IAsyncDisposable
 
     private Engine Engine => Held.Session.Engine;
 
-    private T Look<T>(Func<Held, T> read) => Engine.Loop.Do(() =>
-    {
-        Held.Look();
-        return read(Held);
-    });
+    private T Look<T>(Func<Held, T> read) => Held.Read(() => read(Held));
 
     /// <summary>What is held.</summary>
     public virtual string Route => Held.Key.Route;
@@ -53,8 +49,7 @@ public class Lease : IAsyncDisposable
     public virtual LeaseState State => Look(held => held.State);
 
     /// <summary>Time until the lease is lost unless it is renewed.</summary>
-    public virtual TimeSpan Remaining =>
-        Look(held => held.State == LeaseState.Held ? held.Deadline - Engine.Clock.Now : TimeSpan.Zero);
+    public virtual TimeSpan Remaining => Look(held => held.Remaining);
 
     /// <summary>
     /// Is cancelled when the lease is lost or released. That is before the broker can give the lease to somebody else

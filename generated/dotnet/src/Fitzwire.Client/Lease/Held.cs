@@ -5,27 +5,18 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>A lease without its handle, which the program may lose sight of.</summary>
-internal sealed class Held
+internal sealed class Held : Tenure<LeaseLostException>
 {
-    private readonly Life _life = new();
-    private readonly CancellationTokenSource _lost = new();
-    private readonly Engine _engine;
     private readonly Leases _leases;
-    private readonly bool _autoRenew;
-    private TimeSpan _ttl;
-    private int _failures; // of renewals in a row
     private Task _turn = Task.CompletedTask; // the last RENEW: the deadline of the broker is that of the last one
-    private IDisposable? _expiry;
-    private IDisposable? _renewal;
 
     public Held(Session session, Acquire acquire, ulong token, TimeSpan sent)
+        : base(session.Engine, acquire.AutoRenew)
     {
         Session = session;
         Key = acquire.Key;
         Token = token;
-        _engine = session.Engine;
-        _leases = _engine.State<Leases>();
-        _autoRenew = acquire.AutoRenew;
+        _leases = Engine.State<Leases>();
         _leases.Held.Add(this);
         Renewed(sent, acquire.Ttl);
     }
@@ -35,18 +26,6 @@ internal sealed class Held
     public LeaseKey Key { get; }
 
     public ulong Token { get; private set; }
-
-    public LeaseState State { get; private set; } = LeaseState.Held;
-
-    public LeaseLostException? Lost { get; private set; }
-
-    public TimeSpan Deadline { get; private set; }
-
-    /// <summary>Is cancelled at the end.</summary>
-    public CancellationToken Life => _life.Token;
-
-    /// <summary>The same for the program, whose callbacks run elsewhere.</summary>
-    public CancellationToken LostToken => _lost.Token;
 
     /// <summary>The program has lost sight of the handle.</summary>
     public bool Unseen { get; set; }
@@ -61,42 +40,23 @@ internal sealed class Held
         _ => null,
     };
 
-    /// <summary>Sets the times after a request of that instant has succeeded.</summary>
-    private void Renewed(TimeSpan sent, TimeSpan ttl)
+    protected override void Renew()
     {
-        _ttl = ttl;
-        _failures = 0;
-        ExpireAt(Expiry.Of(sent, ttl));
-        RenewAt(sent + _engine.Spread(ttl / Defaults.RenewFraction, Defaults.RenewJitter)); // L-96
+        if (Unseen) Engine.Event(new(FitzTelemetry.LeaseLeakedEvent, Key.Route)); // it is renewed without end
+        Unseen = false;
+        _ = RenewAsync(null, Life).Quietly(); // it is tried again
     }
 
-    private void ExpireAt(TimeSpan deadline)
-    {
-        Deadline = deadline;
-        _expiry?.Dispose();
-        _expiry = _engine.Clock.Deadline(deadline - _engine.Clock.Now, Look);
-    }
-
-    private void RenewAt(TimeSpan instant)
-    {
-        _renewal?.Dispose();
-        if (!_autoRenew) return;
-        _renewal = _engine.Clock.After(instant - _engine.Clock.Now, () =>
-        {
-            if (Unseen) _engine.Event(new(FitzTelemetry.LeaseLeakedEvent, Key.Route)); // it is renewed without end
-            Unseen = false;
-            _ = RenewAsync(null, Life).Quietly(); // it is tried again
-        });
-    }
+    protected override void Expire() => Lose(LeaseLostReason.Expired);
 
     /// <summary>
     /// Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
     /// have ended the session.
     /// </summary>
-    public void Look()
+    public override void Look()
     {
         Session.Look();
-        if (_engine.Clock.Now >= Deadline) Lose(LeaseLostReason.Expired);
+        base.Look();
     }
 
     /// <summary>
@@ -110,8 +70,8 @@ internal sealed class Held
         _turn = turn.Task;
         try
         {
-            await _engine.Clock.OrCancelled(before, cancellationToken);
-            await RenewNowAsync(ttl ?? _ttl, cancellationToken);
+            await Engine.Clock.OrCancelled(before, cancellationToken);
+            await RenewNowAsync(ttl ?? Ttl, cancellationToken);
         }
         finally
         {
@@ -129,7 +89,7 @@ internal sealed class Held
     {
         Look(); // the end of the lease cancels the token, so that a late timer sends nothing (L-104)
         cancellationToken.ThrowIfCancellationRequested();
-        Clock clock = _engine.Clock;
+        Clock clock = Engine.Clock;
         TimeSpan sent = clock.Now;
         TimeSpan before = Deadline;
         TimeSpan expiry = Expiry.Of(sent, ttl);
@@ -140,7 +100,7 @@ internal sealed class Held
             if (IsOver) return; // a late answer changes nothing
             Token = token;
             Renewed(sent, ttl);
-            _engine.Event(new(FitzTelemetry.LeaseRenewedEvent, Key.Route));
+            Engine.Event(new(FitzTelemetry.LeaseRenewedEvent, Key.Route));
         }
         catch (Exception problem) when (problem is FitzException or OperationCanceledException)
         {
@@ -149,27 +109,19 @@ internal sealed class Held
             if (!IsOver)
             {
                 if (error?.Outcome == Outcome.Rejected) ExpireAt(before); // the broker has not changed it
-                RenewAt(clock.Now + _engine.Delay(Defaults.RetryBackoff, _failures++));
-                _engine.Event(new(FitzTelemetry.LeaseRenewFailedEvent, Key.Route, Error: problem));
+                RetryRenewal();
+                Engine.Event(new(FitzTelemetry.LeaseRenewFailedEvent, Key.Route, Error: problem));
             }
             throw;
         }
     }
 
-    private bool IsOver => State != LeaseState.Held || _engine.Clock.Now >= Deadline;
-
     /// <summary>Ends the lease once. False: it had ended. After true the key is still to be left.</summary>
-    private bool End(LeaseLostException? lost)
+    protected override bool End(LeaseLostException? lost)
     {
-        if (State != LeaseState.Held) return false;
-        State = lost is null ? LeaseState.Released : LeaseState.Lost;
-        Lost = lost;
-        _expiry?.Dispose();
-        _renewal?.Dispose();
         _leases.Held.Remove(this);
-        _ = _lost.CancelAsync();
-        _life.End();
-        if (lost is not null) _engine.Event(new(FitzTelemetry.LeaseLostEvent, Key.Route, Error: lost));
+        if (!base.End(lost)) return false;
+        if (lost is not null) Engine.Event(new(FitzTelemetry.LeaseLostEvent, Key.Route, Error: lost));
         return true;
     }
 
@@ -182,9 +134,7 @@ internal sealed class Held
             _leases.Keys.Leave(Key);
             return;
         }
-        // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The
-        // margin is the program's, to end its work before others begin.
-        _engine.Later(Expiry.Margin(_ttl), () => _ = FreeAsync().Quietly());
+        ReleaseAfterMargin(FreeAsync);
     }
 
     /// <summary>Releases the lease, also because the client is closed. Null: it had ended.</summary>

@@ -78,14 +78,15 @@ internal sealed class Consumer
 
     // Taking.
 
-    /// <summary>Sends the first TAKE, which does not wait, and throws its error.</summary>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    /// <summary>Sends the first TAKE, which does not wait, and returns the handle or throws its error.</summary>
+    public async Task<QueueConsumer> StartAsync(CancellationToken cancellationToken)
     {
         _all.Running.Add(this);
         try
         {
             await Engine.InSessionAsync(session => TakeAsync(session, _request, cancellationToken), cancellationToken);
             Engine.ThrowIfClosed();
+            return new(this);
         }
         catch
         {

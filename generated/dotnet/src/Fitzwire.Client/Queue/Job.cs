@@ -68,7 +68,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private async Task HandleAsync()
     {
         QueueMessage message = reservation.ToMessage(this);
-        Activity? activity = Engine.Telemetry.BeginHandler(message.Headers);
+        Activity? activity =
+            Engine.Telemetry.BeginHandler(Telemetry.JobOperation, ActivityKind.Consumer, message.Headers);
         Action finish = Succeeded;
         Exception? failure = null;
         try

@@ -32,39 +32,58 @@ internal sealed class Caller(Engine engine, string route, CallOptions? options, 
 
     /// <summary>Makes the call and waits for its end, whether the frames are taken or not.</summary>
     public Task RunAsync(byte[] body, CancellationToken cancellationToken) =>
-        engine.OperationAsync(Operations.RpcCall, route, async () =>
+        engine.ScopeAsync(Operations.RpcCall.Name, route, () =>
         {
-            bool streams = (options?.Upload ?? options?.Download) is not null;
-            using Pipes? pipes = streams || body.Length > Body.Small ? new(engine, route, cancellationToken) : null;
-            try
-            {
-                TimeSpan? timeout = options?.Timeout ?? (joined && !streams ? engine.Options.RequestTimeout : null);
-                TimeSpan? due = timeout is { } time ? engine.Clock.Now + Check.Time("Timeout", time) : null;
-                bool? downloads = options?.Download is null ? null : true;
-                var request = new RpcCallRequest { CallId = _id, Route = route, Body = body, Attachments = downloads };
-                if (pipes is not null)
-                {
-                    request = await pipes.OpenAsync(request, options?.Upload, due);
-                    timeout = due - engine.Clock.Now;
-                }
-                int bytes = Session.Encode(Operations.RpcCall, request).Length;
-                _sendsPipes = request.Files is not null;
-                while (true)
-                {
-                    await engine.WaitQueue.SendAsync(bytes, () => TrySend(request, due), timeout, cancellationToken);
-                    _ = pipes?.WriteAsync(error => Cancel(error));
-                    await AwaitEndAsync(due, cancellationToken);
-                    if (_turnedAwayBy is not { } left) return;
-                    (_turnedAwayBy, _ended) = (null, new());
-                    await OutwaitAsync(left, due, cancellationToken);
-                    timeout = due - engine.Clock.Now;
-                }
-            }
-            finally
-            {
-                _frames.Writer.Complete();
-            }
+            IEnumerable<(string, string)>? trace = Propagation.Context(); // code of the program, so not on the loop
+            return engine.Loop.Do(() => CallAsync(body, trace, cancellationToken));
         });
+
+    private async Task<bool> CallAsync(
+        byte[] body, IEnumerable<(string, string)>? trace, CancellationToken cancellationToken)
+    {
+        bool streams = (options?.Upload ?? options?.Download) is not null;
+        using Pipes? pipes = streams || body.Length > Body.Small ? new(engine, route, cancellationToken) : null;
+        try
+        {
+            TimeSpan? timeout = options?.Timeout ?? (joined && !streams ? engine.Options.RequestTimeout : null);
+            TimeSpan? due = timeout is { } time ? engine.Clock.Now + Check.Time("Timeout", time) : null;
+            RpcCallRequest request = Request(body);
+            if (pipes is not null)
+            {
+                request = await pipes.OpenAsync(request, options?.Upload, due);
+                timeout = due - engine.Clock.Now;
+            }
+            int bytes = Session.Encode(Operations.RpcCall, request).Length;
+            RpcCallRequest? traced = trace is null ? null : Propagation.Traced(request, trace, engine.ValueMax);
+            _sendsPipes = request.Files is not null;
+            while (true)
+            {
+                await engine.WaitQueue.SendAsync(
+                    bytes, () => TrySend(request, traced, due), timeout, cancellationToken);
+                _ = pipes?.WriteAsync(error => Cancel(error));
+                await AwaitEndAsync(due, cancellationToken);
+                if (_turnedAwayBy is not { } left) return true;
+                (_turnedAwayBy, _ended) = (null, new());
+                await OutwaitAsync(left, due, cancellationToken);
+                timeout = due - engine.Clock.Now;
+            }
+        }
+        finally
+        {
+            _frames.Writer.Complete();
+        }
+    }
+
+    /// <summary>Returns the call with its headers, which are checked before a pipe is created.</summary>
+    private RpcCallRequest Request(byte[] body)
+    {
+        bool? downloads = options?.Download is null ? null : true;
+        var request = new RpcCallRequest { CallId = _id, Route = route, Body = body, Attachments = downloads };
+        if (HeaderLists.Of(options?.Headers, HeaderLists.ForRpc) is not { } headers) return request;
+        request = request with { Headers = headers, Ext = new() { Budget = 0 } }; // which takes the budget's room
+        Session.Encode(Operations.RpcCall, request with { Body = [] });
+        return request;
+    }
 
     private async Task AwaitEndAsync(TimeSpan? due, CancellationToken cancellationToken)
     {
@@ -86,14 +105,17 @@ internal sealed class Caller(Engine engine, string route, CallOptions? options, 
     private void Late() =>
         Cancel(Failures.Of(ErrorCodes.RequestTimeout, "no reply in time"), RpcCallerReason.Deadline);
 
-    private bool TrySend(RpcCallRequest request, TimeSpan? due)
+    private bool TrySend(RpcCallRequest request, RpcCallRequest? traced, TimeSpan? due)
     {
         engine.ThrowIfClosed();
         TimeSpan? left = due - engine.Clock.Now;
         if (engine.Current is not { } session || left <= TimeSpan.Zero) return false; // timers may be late
         RpcSession rpc = RpcSession.Of(session);
         rpc.ThrowIfUnsupported();
-        if (request.Attachments is not null || request.Files is not null) left ??= TimeSpan.MaxValue; // a tail follows
+        if (request.Headers is not null) session.Require(Capability.CallHeaders);
+        if (traced is not null && session.Capabilities.HasFlag(Capability.CallHeaders)) request = traced;
+        bool hasTail = request is not { Attachments: null, Files: null, Headers: null };
+        if (hasTail) left ??= TimeSpan.MaxValue; // a tail follows the budget
         if (!session.Window.TrySend(Message)) return false;
         _session = session;
         rpc.Calls.Add(_id, this);

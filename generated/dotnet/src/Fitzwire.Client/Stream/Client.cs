@@ -11,8 +11,14 @@ public sealed record StreamEntry(ReadOnlyMemory<byte> Body)
     /// <summary>What is stored beside the content.</summary>
     public ReadOnlyMemory<byte> Metadata { get; init; }
 
-    /// <summary>What the filter of a read looks at. It is not returned with the record.</summary>
+    /// <summary>What the filters of reads and consumers look at.</summary>
     public string Type { get; init; } = "";
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record: at most 24 (<c>stream_headers_max</c>) in 3 KiB. They
+    /// need a broker with the capability <c>stream_control</c>.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
 }
 
 /// <summary>Describes a log. Of one that was never written every property is 0.</summary>
@@ -94,33 +100,38 @@ public partial class StreamClient
         };
         const string Name = FitzTelemetry.StreamAppendOperation;
         Attachment? attachment = options?.Attachment;
-        if (attachment is null) return Payloads.HasMovable(batch) ? FitAndSendAsync() : SendAsync(batch);
-        return expected is null && entries.Count == 1 ? FitAndSendAsync() : WriteOptions.Misplaced<ulong>(Name, route);
-
-        Task<ulong> SendAsync(StreamAppendBatchRequest fitted) => FitsOneRequest(fitted)
-            ? Engine.OperationAsync(Name, route, async () =>
-                (await Writing.SendAsync(Engine, Operations.StreamAppendBatch, fitted, cancellationToken)).FirstOffset)
-            : AppendInSessionAsync(fitted, cancellationToken);
-
-        async Task<ulong> FitAndSendAsync()
+        if (attachment is not null && (expected is not null || entries.Count != 1))
         {
-            StreamAppendBatchRequest fitted;
-            try
-            {
-                fitted = await Payloads
-                    .UploadLargeBodiesAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)
-                    .ConfigureAwait(Loop.IsCurrent);
-            }
-            catch (FitzException error)
-            {
-                throw Failures.Named(Name, route, error);
-            }
-            return await SendAsync(fitted).ConfigureAwait(Loop.IsCurrent);
+            return WriteOptions.Misplaced<ulong>(Name, route);
         }
+        return Engine.ScopeAsync(Name, route, async () =>
+        {
+            StreamAppendBatchRequest plain = await Payloads
+                .UploadLargeBodiesAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
+            StreamAppendBatchRequest traced =
+                Propagation.Context() is { } context ? Propagation.Traced(plain, context) : plain;
+            Task<ulong> appended = FitsOneRequest(traced)
+                ? Engine.Loop.Do(() => Writing.RetryAsync(
+                    Engine, Operations.StreamAppendBatch, plain, repeatable: false, SendAsync, cancellationToken))
+                : AppendInSessionAsync(plain, For, cancellationToken);
+            return await appended.ConfigureAwait(Loop.IsCurrent);
+
+            StreamAppendBatchRequest For(Session session) => session.HasStreamControl ? traced : plain;
+
+            async Task<ulong> SendAsync(Session session) =>
+                (await Writing.CallAsync(session, Operations.StreamAppendBatch, For(session), cancellationToken))
+                    .FirstOffset;
+        });
     }
 
-    private static StreamNewRecord Copy(StreamEntry entry) =>
-        new() { Body = entry.Body.ToArray(), Metadata = entry.Metadata.ToArray(), Discriminator = entry.Type ?? "" };
+    private static StreamNewRecord Copy(StreamEntry entry) => new()
+    {
+        Body = entry.Body.ToArray(),
+        Metadata = entry.Metadata.ToArray(),
+        Discriminator = entry.Type ?? "",
+        Headers = HeaderLists.Of(entry.Headers, HeaderLists.ForStream),
+    };
 
     private bool FitsOneRequest(StreamAppendBatchRequest batch)
     {
@@ -129,15 +140,20 @@ public partial class StreamClient
         const int Framing = 16; // the correlation ID and the record's header
         const int FilesFixed = 5; // a flag and a count
         const int PerFile = 29;
+        const int PerHeaders = 8; // with their size, it covers their index and the start of the trailing list
         long size = Fixed + Texts.Bytes(batch.Route) + (batch.ExpectedOffset is null ? 0 : sizeof(ulong))
             + (batch.Files is { } files ? FilesFixed + (PerFile * files.Count) : 0)
             + batch.Records.Sum(one =>
-                (long)PerRecord + one.Body.Length + one.Metadata.Length + Texts.Bytes(one.Discriminator));
+                (long)PerRecord + one.Body.Length + one.Metadata.Length + Texts.Bytes(one.Discriminator)
+                + (one.Headers is null ? 0 : PerHeaders + HeaderLists.Size(HeaderLists.Pairs(one.Headers))));
         return batch.Records.Count <= Bounds.StreamAppendRecordsMax
             && size <= Math.Min(Bounds.RecordValueMax, Engine.FrameMax - Framing);
     }
 
-    private Task<ulong> AppendInSessionAsync(StreamAppendBatchRequest batch, CancellationToken cancellationToken)
+    private Task<ulong> AppendInSessionAsync(
+        StreamAppendBatchRequest batch,
+        Func<Session, StreamAppendBatchRequest> forBroker,
+        CancellationToken cancellationToken)
     {
         return Transaction.RunAsync(
             Engine,
@@ -159,9 +175,10 @@ public partial class StreamClient
                 throw Failures.Of(ErrorCodes.StreamConcurrencyConflict, $"the next offset is {first}, not {expected}");
             }
             ulong id = begun.AppendSession;
-            for (int i = 0; i < batch.Records.Count; i++)
+            IReadOnlyList<StreamNewRecord> records = forBroker(transaction.Session).Records;
+            for (int i = 0; i < records.Count; i++)
             {
-                StreamAppendRequest append = Placed(batch.Records[i], Files.Of(batch.Files, i), id, first + (ulong)i);
+                StreamAppendRequest append = Placed(records[i], Files.Of(batch.Files, i), id, first + (ulong)i);
                 await transaction.WriteAsync(Operations.StreamAppend, append, cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
             }
@@ -180,6 +197,7 @@ public partial class StreamClient
         Metadata = Conversions.UnlessEmpty(record.Metadata),
         Discriminator = Conversions.UnlessEmpty(record.Discriminator),
         Files = files.List(file => file.ForStream()),
+        Headers = record.Headers,
     };
 
     /// <summary>Returns a writer that expects the next offset of a log: 0 for a new one. Nothing is sent.</summary>
@@ -209,7 +227,13 @@ public partial class StreamClient
             if (reply.Entry is not { } entry) return null;
             var files = Files.Of(reply.Files);
             byte[] body = await Download.BodyAsync(Engine, route, entry.Body, files, cancellationToken);
-            return StreamRecord.Of(route, entry) with { Body = body, Attachment = files.Attachment };
+            return StreamRecord.Of(route, entry) with
+            {
+                Body = body,
+                Attachment = files.Attachment,
+                Type = reply.Discriminator ?? "",
+                Headers = HeaderLists.Map(HeaderLists.Pairs(reply.Headers)),
+            };
         });
 
     /// <summary>Describes a log.</summary>

@@ -40,6 +40,12 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>The attachment that it was appended with.</summary>
     public Attachment? Attachment { get; init; }
 
+    /// <summary>Its type. It is empty if it has none, or the broker lacks <c>stream_control</c>.</summary>
+    public string Type { get; init; } = "";
+
+    /// <summary>The headers that it was appended with.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
+
     internal static StreamRecord Of(string route, Wire.StreamEntry entry) =>
         new(route, entry.ResourceOffset, entry.Body)
         {
@@ -65,6 +71,8 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
             },
             Metadata = record.Metadata,
             CreatedAt = Conversions.Instant(record.CreatedAt),
+            Type = record.Discriminator ?? "",
+            Headers = HeaderLists.Map(HeaderLists.Pairs(record.Headers)),
         };
 }
 

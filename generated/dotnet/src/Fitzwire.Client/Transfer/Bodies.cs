@@ -48,7 +48,10 @@ internal static class Bodies
         CommitApplyRequest commit => At(commit.Parts[index], 0),
         CommitPartPut part => Value(part.Route, part.Key, part.Value),
         CommitPartInsert part => Value(part.Route, part.Key, part.Value),
-        CommitPartAppend part => new(part.Route, part.Body, Bounds.StreamRecordBytesMax - part.Metadata.Length),
+        CommitPartAppend part => new(
+            part.Route,
+            part.Body,
+            Bounds.StreamRecordBytesMax - part.Metadata.Length - HeaderLists.Size(HeaderLists.Pairs(part.Headers))),
         CommitPartSend part => new(part.Route, part.Body, Bounds.QueueBodyMax),
         _ => Body.None,
     };
@@ -57,10 +60,11 @@ internal static class Bodies
         new(route, value, Bounds.KvValueBytesMax - key.Length);
 
     /// <summary>A record must also fit an APPEND, which has its type in place of its route.</summary>
-    private static Body Record(string route, StreamNewRecord record)
+    public static Body Record(string route, StreamNewRecord record)
     {
         int inAppend = Bounds.RecordValueMax - AppendBytes - Texts.Bytes(record.Discriminator) + Texts.Bytes(route);
-        return new(route, record.Body, Math.Min(Bounds.StreamRecordBytesMax, inAppend) - record.Metadata.Length);
+        int beside = record.Metadata.Length + HeaderLists.Size(HeaderLists.Pairs(record.Headers));
+        return new(route, record.Body, Math.Min(Bounds.StreamRecordBytesMax, inAppend) - beside);
     }
 
     /// <summary>Returns a request that names the payloads of its items, and has no large body inline.</summary>

@@ -39,7 +39,15 @@ internal static class Payloads
             if (planned is StreamAppendBatchRequest batch) // which an append session can split
             {
                 var codec = new Codec<StreamNewRecord>(Codecs.WriteStreamNewRecord, Codecs.ReadStreamNewRecord);
-                foreach (StreamNewRecord record in batch.Records) Check.Encoded(codec, record);
+                foreach (StreamNewRecord record in batch.Records)
+                {
+                    Check.Encoded(codec, record);
+                    if (record.Headers is null) continue; // which that codec leaves out
+                    Check.Encoded(
+                        Operations.StreamAppendBatch.Request,
+                        batch with { Records = [record with { Body = [], Metadata = [] }], Files = null });
+                    engine.Latest!.Require(Capability.StreamControl);
+                }
             }
             else
             {

@@ -97,6 +97,10 @@ internal static partial class Failures
         error is FitzException { Retry: Retry.Backoff or Retry.Immediate or Retry.Reconnect }
             or FitzException { Code: ErrorCodes.RequestTimeout };
 
+    /// <summary>Whether an error passes, and is not that of a broker that lacks a capability or is faulty.</summary>
+    public static bool IsWorthResending(FitzException error) =>
+        Passes(error) && error.Code is not (ErrorCodes.ConnUnsupported or ErrorCodes.ProtocolViolation);
+
     /// <summary>
     /// Whether a request failed because its session had ended before it was sent, so that another session can have it.
     /// </summary>

@@ -19,7 +19,10 @@ internal sealed record Endpoint(string Host, int? Port);
 internal sealed partial class Telemetry
 {
     /// <summary>Names the activity in which a queue handler runs.</summary>
-    private const string HandlerOperation = "queue.process";
+    public const string JobOperation = "queue.process";
+
+    /// <summary>Names the activity in which an RPC handler runs.</summary>
+    public const string CallOperation = "rpc.process";
 
     private static readonly ActivitySource Source = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
     private static readonly Meter Meter = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
@@ -117,8 +120,8 @@ internal sealed partial class Telemetry
     /// <summary>The activity whose context goes into the messages that are sent now. Null: nothing is traced.</summary>
     public static Activity? Sender => Source.HasListeners() ? Activity.Current : null;
 
-    /// <summary>Starts the activity of a queue handler, as a child of the one that sent its message.</summary>
-    public Activity? BeginHandler(IReadOnlyDictionary<string, string> headers)
+    /// <summary>Starts the activity of a handler, as a child of the one that sent its message or call.</summary>
+    public Activity? BeginHandler(string operation, ActivityKind kind, IReadOnlyDictionary<string, string> headers)
     {
         return Source.HasListeners() ? Begin() : null;
 
@@ -127,9 +130,9 @@ internal sealed partial class Telemetry
             Activity? activity = null;
             Guard(() =>
             {
-                const string Name = $"{FitzTelemetry.SystemName}.{HandlerOperation}";
+                string name = $"{FitzTelemetry.SystemName}.{operation}";
                 ActivityContext sender = Extract(headers);
-                activity = Source.StartActivity(Name, ActivityKind.Consumer, sender, Tags(HandlerOperation));
+                activity = Source.StartActivity(name, kind, sender, Tags(operation));
                 foreach ((string key, string? value) in Baggage(headers)) activity?.AddBaggage(key, value);
             });
             return activity;

@@ -27,6 +27,16 @@ public sealed record CommitDeleteOptions
     public ulong? IfVersion { get; init; }
 }
 
+/// <summary>How a commit increments a key.</summary>
+public sealed record CommitIncrementOptions
+{
+    /// <summary>
+    /// How long the key lives if this part creates it, rounded up to milliseconds. An existing key keeps its expiry.
+    /// The default, zero, sets none.
+    /// </summary>
+    public TimeSpan Ttl { get; init; }
+}
+
 /// <summary>How a commit appends a record.</summary>
 public sealed record CommitAppendOptions
 {
@@ -94,6 +104,19 @@ public sealed class Commit
         Add("check", route, Operations.KvWrite, () =>
             new CommitPartCheck { Route = route, Key = key.ToArray(), Version = version });
 
+    /// <summary>
+    /// Adds a number to a key, as <see cref="KvClient.IncrementAsync"/> does. The part's result is the new value in
+    /// two's complement: read it as <c>unchecked((long)result)</c>.
+    /// </summary>
+    public Commit Increment(string route, KvKey key, long amount, CommitIncrementOptions? options = null) =>
+        Add("increment", route, Operations.KvWrite, () => new CommitPartIncrement
+        {
+            Route = route,
+            Key = key.ToArray(),
+            Amount = amount,
+            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+        });
+
     /// <summary>Appends a record to a stream. The part's result is the record's offset.</summary>
     public Commit Append(string route, StreamEntry entry, CommitAppendOptions? options = null) =>
         Add("append", route, Operations.StreamAppendBatch, () => new CommitPartAppend
@@ -103,6 +126,7 @@ public sealed class Commit
             Metadata = entry.Metadata.ToArray(),
             Discriminator = entry.Type,
             ExpectedOffset = options?.ExpectedOffset,
+            Headers = HeaderLists.Of(entry.Headers, HeaderLists.ForCommit),
         });
 
     /// <summary>

@@ -162,6 +162,8 @@ internal sealed class Session
 
     public bool HasJobControl => Capabilities.HasFlag(Capability.JobControl);
 
+    public bool HasStreamControl => Capabilities.HasFlag(Capability.StreamControl);
+
     public Registrations Registrations { get; }
 
     public Window Window { get; }
@@ -578,9 +580,13 @@ internal sealed class Session
     }
 
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
-    public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
+    public void Require<TRequest>(Operation<TRequest> operation, TRequest request) =>
+        Require(operation.Needs?.Invoke(request) ?? 0);
+
+    /// <summary>Throws if the broker lacks one of some capabilities.</summary>
+    public void Require(Capability needed)
     {
-        Capability missing = (operation.Needs?.Invoke(request) ?? 0) & ~Capabilities;
+        Capability missing = needed & ~Capabilities;
         if (missing == 0) return;
         string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
         throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");

@@ -50,8 +50,11 @@ internal sealed class Transaction(Session session, string name, string route)
 
     public string Route => route;
 
-    /// <summary>Runs a body off the loop, in a transaction that is rolled back unless it commits (K-30).</summary>
-    public static Task<T> RunAsync<TRequest, TReply, T>(
+    /// <summary>
+    /// Runs a body off the loop, in a transaction that is rolled back unless it commits (K-30). The caller reports the
+    /// operation.
+    /// </summary>
+    public static async Task<T> RunAsync<TRequest, TReply, T>(
         Engine engine,
         string name,
         Operation<TRequest, TReply> begin,
@@ -61,21 +64,18 @@ internal sealed class Transaction(Session session, string name, string route)
         CancellationToken cancellationToken)
     {
         string route = begin.Subject(request);
-        return engine.ScopeAsync(name, route, async () =>
+        (Transaction opened, TReply begun) = await engine.Loop.Do(OpenAsync).ConfigureAwait(Loop.IsCurrent);
+        try
         {
-            (Transaction transaction, TReply begun) = await engine.Loop.Do(OpenAsync).ConfigureAwait(Loop.IsCurrent);
-            try
-            {
-                return await body(transaction, begun).ConfigureAwait(Loop.IsCurrent);
-            }
-            finally
-            {
-                engine.Loop.Do(() => transaction.End(() => rollBack(transaction.Session, begun)));
-            }
-        });
+            return await body(opened, begun).ConfigureAwait(Loop.IsCurrent);
+        }
+        finally
+        {
+            engine.Loop.Do(() => opened.End(() => rollBack(opened.Session, begun)));
+        }
 
         Task<(Transaction, TReply)> OpenAsync() =>
-            Writing.RetryAsync(engine, begin, request, begins: true, BeginAsync, cancellationToken);
+            Writing.RetryAsync(engine, begin, request, repeatable: true, BeginAsync, cancellationToken);
 
         async Task<(Transaction, TReply)> BeginAsync(Session session)
         {
@@ -109,6 +109,7 @@ internal sealed class Transaction(Session session, string name, string route)
         InTurnAsync(Fail, async () =>
         {
             if (_failure is not null) throw _failure;
+            session.Require(NeedsOf(request));
             request = await Payloads.UploadLargeBodiesAsync(
                 session.Engine, operation, request, attachment, cancellationToken);
             // Unconfirmed writes take at most half of the requests in flight.
@@ -118,6 +119,17 @@ internal sealed class Transaction(Session session, string name, string route)
             await session.SentAsync(call, cancellationToken);
             return true;
         });
+
+    /// <summary>Returns the capability that the optional fields of a write need.</summary>
+    private static Capability NeedsOf(object? write) => write switch
+    {
+        KvPutRequest { Ttl: not null } or KvInsertRequest { Ttl: not null } => Capability.KvControl,
+        StreamAppendRequest { Headers: not null } => Capability.StreamControl,
+        _ => 0,
+    };
+
+    /// <summary>Fails a write that cannot be sent, and with it the transaction.</summary>
+    public Task FailAsync(FitzException error) => InTurnAsync<bool>(Fail, () => throw (_failure ?? error));
 
     /// <summary>Waits until every write has succeeded.</summary>
     public Task ConfirmAsync(CancellationToken cancellationToken) => InTurnAsync(Rejected, async () =>
@@ -132,6 +144,7 @@ internal sealed class Transaction(Session session, string name, string route)
         InTurnAsync(Rejected, () =>
         {
             cancellationToken.ThrowIfCancellationRequested(); // which may be why the transaction has ended
+            session.Require(operation, request);
             return AskAsync(operation, request, cancellationToken);
         });
 
@@ -141,6 +154,7 @@ internal sealed class Transaction(Session session, string name, string route)
         async () =>
         {
             if (_failure is not null) throw _failure;
+            session.Require(NeedsOf(request));
             request = await Payloads.UploadLargeBodiesAsync(
                 session.Engine, Operations.KvInsert, request, null, cancellationToken);
             return await AskAsync(Operations.KvInsert, request, cancellationToken);

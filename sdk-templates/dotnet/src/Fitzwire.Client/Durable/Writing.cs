@@ -16,9 +16,18 @@ internal static class Writing
             engine,
             operation,
             request,
-            begins: false,
+            repeatable: false,
             session => CallAsync(session, operation, request, cancellationToken),
             cancellationToken);
+
+    /// <summary>Sends and reports the write of a generated method.</summary>
+    public static Task<TReply> WriteAsync<TRequest, TReply>(
+        this Engine engine,
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        CancellationToken cancellationToken) =>
+        engine.OperationAsync(
+            operation, operation.Subject(request), () => SendAsync(engine, operation, request, cancellationToken));
 
     /// <summary>Sends a write in one session.</summary>
     public static async Task<TReply> CallAsync<TRequest, TReply>(
@@ -29,14 +38,14 @@ internal static class Writing
     }
 
     /// <summary>
-    /// Repeats an attempt until the request timeout while the broker is busy. One that only begins a transaction is
-    /// also repeated when it is lost with its session (K-31).
+    /// Repeats an attempt until the request timeout while the broker is busy. A repeatable one, such as the BEGIN of a
+    /// transaction, is also repeated when it is lost with its session (K-31).
     /// </summary>
     public static async Task<T> RetryAsync<TRequest, T>(
         Engine engine,
         Operation<TRequest> operation,
         TRequest request,
-        bool begins,
+        bool repeatable,
         Func<Session, Task<T>> attempt,
         CancellationToken cancellationToken)
     {
@@ -53,7 +62,8 @@ internal static class Writing
             {
                 continue;
             }
-            catch (FitzException error) when (engine.Clock.Now < until && (IsBusy(error) || (begins && IsLost(error))))
+            catch (FitzException error) when (
+                engine.Clock.Now < until && (IsBusy(error) || (repeatable && IsLost(error))))
             {
             }
             await engine.PauseAsync(Defaults.ContentionBackoff, failures++, cancellationToken);

@@ -81,9 +81,10 @@ public partial class KvClient
 
         Task<T> RunAsync<TRequest, TReply>(Operation<TRequest, TReply> begin, TRequest request, Func<TReply, ulong> id)
         {
-            return Transaction.RunAsync(
+            string name = writing is null ? FitzTelemetry.KvViewOperation : FitzTelemetry.KvUpdateOperation;
+            return Engine.ScopeAsync(name, route, () => Transaction.RunAsync(
                 Engine,
-                writing is null ? FitzTelemetry.KvViewOperation : FitzTelemetry.KvUpdateOperation,
+                name,
                 begin,
                 request,
                 (session, begun) => session.Insist(Operations.KvRollback, new() { Tx = id(begun), Route = route }),
@@ -93,7 +94,7 @@ public partial class KvClient
                     await FinishAsync(transaction, id(begun)).ConfigureAwait(Loop.IsCurrent);
                     return result;
                 },
-                cancellationToken);
+                cancellationToken));
         }
 
         Task FinishAsync(Transaction transaction, ulong id)
@@ -160,54 +161,23 @@ public partial class KvClient
     /// order of keys. It goes on over reconnects and restarts, and ends only with an exception.
     /// </summary>
     /// <remarks>
-    /// Commits that follow each other closely may come as one. It reads the whole prefix for every change and keeps it
-    /// in memory, at most <c>obs_view_items_max</c> keys.
+    /// Commits that follow each other closely may come as one. The broker sends only the keys that have changed; one
+    /// without the capability <c>kv_control</c> is scanned for every commit. The prefix is kept in memory, at most
+    /// <c>obs_view_items_max</c> keys.
     /// </remarks>
     public virtual async IAsyncEnumerable<IReadOnlyList<KvChange>> WatchPrefixAsync(
         string route, KvKey prefix = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        Failures.Before(FitzTelemetry.KvSubscribeOperation, route, () => Check.Subject(Operations.KvBegin, route));
-        using NoticeSubscription subscription = await NoticeSubscription
-            .OpenAsync(Engine, Feeds.Kv, route, null, merged: true, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
-        Dictionary<KvKey, KvPair>? before = null;
-        do
+        Failures.Before(FitzTelemetry.KvSubscribeOperation, route, () =>
         {
-            Dictionary<KvKey, KvPair> now = await Engine
-                .PersistAsync(() => LoadAsync(route, prefix, cancellationToken), cancellationToken)
-                .ConfigureAwait(Loop.IsCurrent);
-            KvChange[] changes = [.. Changes(before ?? [], now).OrderBy(change => change.Key, KvKey.Order)];
-            if (before is null || changes.Length > 0) yield return changes;
-            before = now;
-        }
-        while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
-    }
-
-    private async Task<Dictionary<KvKey, KvPair>> LoadAsync(
-        string route, KvKey prefix, CancellationToken cancellationToken)
-    {
-        Dictionary<KvKey, KvPair> values = [];
-        IAsyncEnumerable<KvPair> pairs = ScanAsync(route, new() { Prefix = prefix }, cancellationToken);
-        await foreach (KvPair pair in pairs.ConfigureAwait(Loop.IsCurrent))
+            Check.Subject(Operations.KvBegin, route);
+            Engine.ThrowIfClosed();
+            return true;
+        });
+        var watch = new PrefixWatch(Engine, this, route, prefix, cancellationToken);
+        await foreach (IReadOnlyList<KvChange> changes in watch.RunAsync().ConfigureAwait(Loop.IsCurrent))
         {
-            if (values.Count == Bounds.ObsViewItemsMax)
-            {
-                FitzException error = Failures.Of(ErrorCodes.ObsViewTooLarge, "the prefix has too many keys");
-                throw Failures.Named(FitzTelemetry.KvViewOperation, route, error);
-            }
-            values[pair.Key] = pair;
+            yield return changes;
         }
-        return values;
-    }
-
-    private static IEnumerable<KvChange> Changes(Dictionary<KvKey, KvPair> before, Dictionary<KvKey, KvPair> now)
-    {
-        foreach ((KvKey key, KvPair pair) in now)
-        {
-            bool same = before.TryGetValue(key, out KvPair? old)
-                && old.Value.Span.SequenceEqual(pair.Value.Span) && old.Attachment == pair.Attachment;
-            if (!same) yield return new(key, pair.Value) { Attachment = pair.Attachment };
-        }
-        foreach (KvKey key in before.Keys.Except(now.Keys)) yield return new(key, default, IsDeleted: true);
     }
 }

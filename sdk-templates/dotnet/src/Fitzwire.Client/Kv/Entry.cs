@@ -18,11 +18,8 @@ public partial class KvClient
         string route, KvKey key, CancellationToken cancellationToken = default) =>
         ReadAsync(route, key, EntryOf, cancellationToken);
 
-    private static KvEntry EntryOf(KvReadReply reply, byte[] value) => new(value, reply.Row!.Version)
-    {
-        ExpiresAt = reply.ExpiresAt is > 0 and { } ms ? Conversions.Instant(ms) : null,
-        Attachment = Files.Of(reply.Files).Attachment,
-    };
+    private static KvEntry EntryOf(KvReadReply reply, byte[] value) =>
+        KvEntry.Of(value, reply.Row!.Version, reply.ExpiresAt ?? 0, Files.Of(reply.Files));
 
     private Task<T?> ReadAsync<T>(
         string route, KvKey key, Func<KvReadReply, byte[], T> result, CancellationToken cancellationToken)

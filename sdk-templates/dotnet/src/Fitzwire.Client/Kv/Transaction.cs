@@ -83,21 +83,57 @@ public class KvTransaction
     private Task<KvGetReply> ReadAsync(KvKey key, CancellationToken cancellationToken) => Transaction.ReadAsync(
         Operations.KvGet, new() { Tx = _id, Route = Route, Key = key.ToArray() }, cancellationToken);
 
+    internal Task<KvGetManyReply> ReadManyAsync(KvGetManyRequest request, CancellationToken cancellationToken) =>
+        Transaction.ReadAsync(Operations.KvGetMany, request with { Tx = _id }, cancellationToken);
+
     /// <summary>Sets the value of a key.</summary>
     public virtual Task PutAsync(
         KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        WriteAsync(key, value, null, cancellationToken);
+        WriteAsync(key, value, null, default, cancellationToken);
 
     /// <summary>Sets the value of a key, with an attachment.</summary>
     public virtual Task PutAttachmentAsync(
         KvKey key, ReadOnlyMemory<byte> value, Attachment attachment, CancellationToken cancellationToken = default) =>
-        WriteAsync(key, value, attachment, cancellationToken);
+        WriteAsync(key, value, attachment, default, cancellationToken);
+
+    /// <summary>
+    /// Sets the value of a key that expires a time after the commit. The time is rounded up to milliseconds, and zero
+    /// sets no expiry.
+    /// </summary>
+    public virtual Task PutWithTtlAsync(
+        KvKey key, ReadOnlyMemory<byte> value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        WriteAsync(key, value, null, ttl, cancellationToken);
+
+    /// <summary>Puts a text as UTF-8, with a time to live.</summary>
+    public virtual Task PutWithTtlAsync(
+        KvKey key, string value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        PutWithTtlAsync(key, Encoding.UTF8.GetBytes(value), ttl, cancellationToken);
 
     private Task WriteAsync(
-        KvKey key, ReadOnlyMemory<byte> value, Attachment? attachment, CancellationToken cancellationToken)
+        KvKey key,
+        ReadOnlyMemory<byte> value,
+        Attachment? attachment,
+        TimeSpan ttl,
+        CancellationToken cancellationToken)
     {
         var put = new KvPutRequest { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray() };
-        return Transaction.WriteAsync(Operations.KvPut, put, cancellationToken, attachment);
+        return WithTtlAsync(
+            ttl, ms => Transaction.WriteAsync(Operations.KvPut, put with { Ttl = ms }, cancellationToken, attachment));
+    }
+
+    /// <summary>Starts a write with a time to live. An invalid one fails the transaction, as any write does.</summary>
+    private Task WithTtlAsync(TimeSpan ttl, Func<ulong?, Task> write)
+    {
+        ulong? ms;
+        try
+        {
+            ms = SetOptions.Milliseconds(ttl);
+        }
+        catch (FitzException error)
+        {
+            return Transaction.FailAsync(error);
+        }
+        return write(ms);
     }
 
     /// <summary>Puts a text as UTF-8.</summary>
@@ -110,12 +146,23 @@ public class KvTransaction
     /// </summary>
     public virtual Task InsertAsync(
         KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        Transaction.InsertAsync(
-            new() { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray() }, cancellationToken);
+        InsertWithTtlAsync(key, value, default, cancellationToken);
 
     /// <summary>Inserts a text as UTF-8.</summary>
     public virtual Task InsertAsync(KvKey key, string value, CancellationToken cancellationToken = default) =>
         InsertAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
+
+    /// <summary>Is an insert whose key expires like that of a put with a time to live.</summary>
+    public virtual Task InsertWithTtlAsync(
+        KvKey key, ReadOnlyMemory<byte> value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        WithTtlAsync(ttl, ms => Transaction.InsertAsync(
+            new() { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray(), Ttl = ms },
+            cancellationToken));
+
+    /// <summary>Inserts a text as UTF-8, with a time to live.</summary>
+    public virtual Task InsertWithTtlAsync(
+        KvKey key, string value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        InsertWithTtlAsync(key, Encoding.UTF8.GetBytes(value), ttl, cancellationToken);
 
     /// <summary>Removes a key, if it is present.</summary>
     public virtual Task DeleteAsync(KvKey key, CancellationToken cancellationToken = default) =>

@@ -148,12 +148,8 @@ public partial class QueueClient
         QueueHandler handler,
         ConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync(Operations.QueueReserve, selector, async () =>
-        {
-            var consumer = new Consumer(Engine, selector, handler, options ?? new());
-            await consumer.StartAsync(cancellationToken);
-            return new QueueConsumer(consumer);
-        });
+        Engine.OperationAsync(Operations.QueueReserve, selector, () =>
+            new Consumer(Engine, selector, handler, options ?? new()).StartAsync(cancellationToken));
 
     /// <summary>
     /// Returns a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The

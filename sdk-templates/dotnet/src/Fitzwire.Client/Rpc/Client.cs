@@ -24,6 +24,12 @@ public sealed record CallOptions
     /// The stream is flushed and not closed.
     /// </summary>
     public Stream? Download { get; init; }
+
+    /// <summary>
+    /// Strings that the handler gets with the call: at most 32 (<c>rpc_headers_max</c>) in 8 KiB. They need a broker
+    /// with the capability <c>call_headers</c>.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
 }
 
 /// <summary>How to serve.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
@@ -24,9 +25,12 @@ internal sealed class Invocation(Session session, RpcInvoke call)
     {
         byte[] result = [];
         string? failure = "the handler crashed"; // stays when even the message of its exception throws
+        IReadOnlyDictionary<string, string> headers = HeaderLists.Map(HeaderLists.Pairs(call.Headers));
+        Activity? activity = Engine.Telemetry.BeginHandler(Telemetry.CallOperation, ActivityKind.Server, headers);
+        Exception? thrown = null;
         try
         {
-            ReadOnlyMemory<byte> returned = await worker.Handler(await RequestAsync(), _working.Token);
+            ReadOnlyMemory<byte> returned = await worker.Handler(await RequestAsync(headers), _working.Token);
             if (IsLarge(returned)) await SendAsync(returned, _working.Token); // so that the slot and a drain cover it
             else result = Checked(returned);
             if (session.TooLong(Frame(result, last: true)) is { } tooLong) throw tooLong; // it would end the session
@@ -34,12 +38,14 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         }
         catch (Exception error)
         {
+            thrown = error;
             if (_working.IsCancellationRequested) return;
             Engine.Event(new(FitzTelemetry.RpcHandlerFailedEvent, call.Route, Error: error));
             failure = error.Message ?? failure;
         }
         finally
         {
+            Telemetry.EndHandler(activity, thrown);
             Engine.Loop.Do(() =>
             {
                 worker.Running.Remove(this);
@@ -54,13 +60,18 @@ internal sealed class Invocation(Session session, RpcInvoke call)
     }
 
     /// <summary>Returns the call with its whole body.</summary>
-    private async ValueTask<RpcRequest> RequestAsync()
+    private async ValueTask<RpcRequest> RequestAsync(IReadOnlyDictionary<string, string> headers)
     {
         (Attachment? large, Attachment? attachment) = Files.Of(call.Files);
         byte[] body =
             large is null ? call.Body : await Download.FetchAsync(Engine, call.Route, large, true, _working.Token);
         TimeSpan? budget = call.Ext is { } ext ? Units.Time(ext.Budget, 1) : null;
-        return new(call.Route, body, budget, SendAsync) { Attachment = attachment, Invocation = this };
+        return new(call.Route, body, budget, SendAsync)
+        {
+            Attachment = attachment,
+            Headers = headers,
+            Invocation = this,
+        };
     }
 
     /// <summary>Whether the body of a frame travels through a pipe.</summary>

@@ -32,6 +32,9 @@ public sealed class RpcRequest(
     /// </summary>
     public Attachment? Attachment { get; init; }
 
+    /// <summary>The headers that the call was made with.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
+
     internal Invocation? Invocation { get; init; }
 
     /// <summary>

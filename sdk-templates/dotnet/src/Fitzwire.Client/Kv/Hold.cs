@@ -1,0 +1,174 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>A key, and the random ID under which this client holds it or asks for it.</summary>
+internal sealed record Claim(string Route, KvKey Key, string Holder)
+{
+    public static Claim New(string route, KvKey key) => new(route, key, $"{Guid.NewGuid():N}");
+
+    public Task ExtendAsync(Session session, CancellationToken cancellationToken) => session.ExchangeAsync(
+        Operations.KvExtend, new() { Route = Route, Key = Key.ToArray(), Holder = Holder }, cancellationToken);
+}
+
+/// <summary>The held keys of a client, and the requests that its close waits for.</summary>
+internal sealed class Holds(Engine engine) : Service
+{
+    private readonly HashSet<Task> _running = []; // attempts and releases
+
+    /// <summary>Until they are released or lost.</summary>
+    public HashSet<Hold> Held { get; } = [];
+
+    /// <summary>Ends when the client begins to close, while its session can still carry CANCEL and RELEASE.</summary>
+    public Life Accepting { get; } = new();
+
+    public override void Opened(Session session, bool restarted)
+    {
+        foreach (Hold hold in Held.ToArray()) _ = hold.ExtendAsync();
+    }
+
+    /// <summary>Makes the client's close wait for a task.</summary>
+    public Task<T> Track<T>(Task<T> task)
+    {
+        _running.Add(task);
+        _ = ForgetAsync();
+        return task;
+
+        async Task ForgetAsync()
+        {
+            await task.Quietly();
+            _running.Remove(task);
+        }
+    }
+
+    /// <summary>Sends RELEASE, and again after a lost session. False: the holder did not have the key.</summary>
+    public Task<bool> ReleaseAsync(Claim claim)
+    {
+        var request = new KvReleaseRequest
+        {
+            Route = claim.Route,
+            Key = claim.Key.ToArray(),
+            Holder = claim.Holder,
+            Wait = Writing.Wait(engine),
+        };
+        bool inDoubt = false; // an earlier request may have deleted the key
+        return Track(RunAsync());
+
+        async Task<bool> RunAsync()
+        {
+            try
+            {
+                return await (engine is { Closed: not null, Open: { } last }
+                    ? SendAsync(last)
+                    : Writing.RetryAsync(engine, Operations.KvRelease, request, repeatable: true, SendAsync, default));
+            }
+            catch (FitzException error) when (inDoubt)
+            {
+                throw error.Unknown();
+            }
+        }
+
+        async Task<bool> SendAsync(Session session)
+        {
+            try
+            {
+                return (await Writing.CallAsync(session, Operations.KvRelease, request, default)).Released || inDoubt;
+            }
+            catch (FitzException error) when (error.Outcome == Outcome.Unknown)
+            {
+                inDoubt = true;
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Cancels the attempts, releases the keys, and waits for the broker's answers.</summary>
+    public async Task CloseAsync(Exception closed)
+    {
+        Accepting.End(closed);
+        foreach (Hold hold in Held.ToArray()) hold.Close(closed);
+        while (_running.FirstOrDefault(task => !task.IsCompleted) is { } running) await running.Quietly();
+    }
+}
+
+/// <summary>A held key without its handle. It belongs to no session (K-39).</summary>
+internal sealed class Hold : Tenure<FitzException>
+{
+    private readonly Holds _holds;
+    private FitzException? _failure; // of the latest EXTEND
+    private Task<bool>? _released;
+
+    public Hold(Engine engine, Claim claim, ulong version, TimeSpan ttl, TimeSpan sent)
+        : base(engine, autoRenew: true)
+    {
+        Claim = claim;
+        Version = version;
+        _holds = engine.State<Holds>();
+        _holds.Held.Add(this);
+        Renewed(sent, ttl);
+    }
+
+    public Claim Claim { get; }
+
+    public ulong Version { get; }
+
+    protected override void Renew() => _ = ExtendAsync();
+
+    /// <summary>Sends one EXTEND and acts on its result. Without a session it leaves that to the next one.</summary>
+    public async Task ExtendAsync()
+    {
+        Look();
+        if (IsOver || Engine.Open is not { } session) return;
+        TimeSpan sent = Engine.Clock.Now;
+        try
+        {
+            await Claim.ExtendAsync(session, Life);
+            _failure = null;
+            if (!IsOver) Renewed(sent, Ttl); // a late answer changes nothing
+        }
+        catch (FitzException error) when (error.Code is ErrorCodes.KvHoldLost or ErrorCodes.KvUnauthorized)
+        {
+            End(LostError($"the broker rejected an extension: {error.Text}", error));
+        }
+        catch (FitzException error)
+        {
+            _failure = error;
+            if (!IsOver) RetryRenewal();
+        }
+        catch (OperationCanceledException) // the hold has ended
+        {
+        }
+    }
+
+    protected override void Expire()
+    {
+        if (State != LeaseState.Held) return;
+        End(LostError("no extension was confirmed before the deadline", _failure));
+        ReleaseAfterMargin(() => _holds.ReleaseAsync(Claim));
+    }
+
+    protected override bool End(FitzException? lost)
+    {
+        _holds.Held.Remove(this);
+        return base.End(lost);
+    }
+
+    /// <summary>Releases the key once, and throws if it was lost.</summary>
+    public async Task ReleaseAsync()
+    {
+        Look();
+        if (Lost is { } lost) throw lost;
+        if (End(null)) _released = _holds.ReleaseAsync(Claim);
+        if (!await _released!) throw LostError("the key had expired, or another client had written or removed it");
+    }
+
+    /// <summary>Loses and releases the key because its client closes.</summary>
+    public void Close(Exception closed)
+    {
+        if (End(LostError("the client was closed", closed))) _ = _holds.ReleaseAsync(Claim);
+    }
+
+    private FitzException LostError(string why, Exception? cause = null) =>
+        Failures.Of(ErrorCodes.KvHoldLost, why, cause)
+            .With(info => info with { Operation = Operations.KvHold.Name, Route = Claim.Route });
+}

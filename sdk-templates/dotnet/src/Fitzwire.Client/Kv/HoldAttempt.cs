@@ -1,0 +1,130 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>One call of hold, until it has the key or fails (K-39).</summary>
+internal sealed class HoldAttempt
+{
+    private static readonly TimeSpan TtlMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TtlMax = TimeSpan.FromMilliseconds(Bounds.KvHoldMsMax);
+    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(Bounds.KvWaitMsMax);
+
+    private readonly Engine _engine;
+    private readonly byte[] _value;
+    private readonly TimeSpan _ttl;
+    private readonly TimeSpan _until;
+    private Claim _claim;
+    private bool _inDoubt; // the broker may hold the key for this claim
+
+    /// <summary>Checks the arguments.</summary>
+    public HoldAttempt(Engine engine, string route, KvKey key, byte[] value, TimeSpan ttl, TimeSpan? wait)
+    {
+        _engine = engine;
+        _value = value;
+        _ttl = Check.Time("ttl", ttl, TtlMin, TtlMax);
+        _claim = Claim.New(route, key);
+        TimeSpan limit = wait is { } given && given != Timeout.InfiniteTimeSpan ? given : Check.MaxTime;
+        if (limit < TimeSpan.Zero) throw Failures.Invalid($"Wait must not be negative, not {limit}");
+        _until = Now + Units.Min(limit, Check.MaxTime);
+        Session.Encode(Operations.KvHold, Request(TimeSpan.Zero));
+    }
+
+    private TimeSpan Now => _engine.Clock.Now;
+
+    private TimeSpan Rest => Now < _until ? _until - Now : TimeSpan.Zero;
+
+    private KvHoldRequest Request(TimeSpan wait) => new()
+    {
+        Route = _claim.Route,
+        Key = _claim.Key.ToArray(),
+        Value = _value,
+        Holder = _claim.Holder,
+        Ttl = (ulong)Units.CeilingMs(_ttl),
+        Wait = (uint)Units.CeilingMs(wait),
+    };
+
+    /// <summary>Returns the hold. After a failure it releases, in the background, what it may have got.</summary>
+    public async Task<Hold> RunAsync(CancellationToken cancellationToken)
+    {
+        Holds holds = _engine.State<Holds>();
+        var stop = new Life();
+        using IDisposable cancelled = cancellationToken.OnCancelled(
+            _engine.Loop, () => stop.End(new OperationCanceledException(cancellationToken)));
+        using IDisposable closed =
+            holds.Accepting.Token.OnCancelled(_engine.Loop, () => stop.End(holds.Accepting.Reason));
+        try
+        {
+            return await RepeatAsync(stop.Token);
+        }
+        catch (Exception error)
+        {
+            if (_inDoubt) _ = holds.ReleaseAsync(_claim);
+            if (error is OperationCanceledException) throw stop.Reason!;
+            throw;
+        }
+    }
+
+    /// <summary>Asks until it has the key, the error is permanent or the wait is over.</summary>
+    private async Task<Hold> RepeatAsync(CancellationToken cancellationToken)
+    {
+        for (int failures = 0; ;)
+        {
+            TimeSpan began = Now;
+            bool last = false; // this request waits for all the time that is left
+            try
+            {
+                Session session = await _engine.ReadyAsync(cancellationToken, wait: Units.Min(Rest, TurnMax));
+                last = Rest <= TurnMax;
+                return await AskAsync(session, Units.Min(Rest, TurnMax), cancellationToken);
+            }
+            catch (FitzException error) when (Failures.IsUnsent(error))
+            {
+                continue;
+            }
+            catch (FitzException error) when (error.Code == ErrorCodes.KvKeyExists && !last)
+            {
+                failures = 0;
+                if (Now - began >= TurnMax / 2) continue; // only a broker that did not wait needs a pause
+            }
+            catch (FitzException error) when (error.Code == ErrorCodes.KvHoldLost)
+            {
+                (_claim, _inDoubt) = (Claim.New(_claim.Route, _claim.Key), false);
+                if (failures > 0 && Rest == TimeSpan.Zero) throw;
+                if (failures++ == 0) continue;
+            }
+            catch (FitzException error) when (Rest > TimeSpan.Zero && Failures.IsWorthResending(error))
+            {
+            }
+            await _engine.PauseAsync(Defaults.RetryBackoff, failures++, cancellationToken);
+        }
+    }
+
+    /// <summary>Sends HOLD, and confirms a grant whose time is unknown with EXTEND (L-95).</summary>
+    private async Task<Hold> AskAsync(Session session, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        bool resent = _inDoubt;
+        TimeSpan sent = Now;
+        KvHoldReply reply;
+        _inDoubt = true;
+        try
+        {
+            reply = await session.ExchangeAsync(
+                Operations.KvHold, Request(wait), cancellationToken, request => request with { Wait = wait });
+        }
+        catch (FitzException error) when (error.Outcome != Outcome.Unknown)
+        {
+            _inDoubt = resent;
+            throw;
+        }
+        // The broker does not announce that a HOLD waits, so only the time of its reply can tell.
+        if (resent || Now - sent >= Expiry.Margin(_ttl))
+        {
+            sent = Now;
+            await _claim.ExtendAsync(session, cancellationToken);
+        }
+        cancellationToken.ThrowIfCancellationRequested();
+        if (Now < Expiry.Of(sent, _ttl)) return new(_engine, _claim, reply.Version, _ttl, sent);
+        throw Failures.Of(ErrorCodes.RequestTimeout, "the key was not confirmed within its ttl");
+    }
+}

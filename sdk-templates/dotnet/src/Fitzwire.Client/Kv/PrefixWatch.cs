@@ -1,0 +1,137 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>The view of one prefix, which yields its differences (K-34, K-37). It runs off the loop.</summary>
+internal sealed class PrefixWatch(
+    Engine engine, KvClient kv, string route, KvKey prefix, CancellationToken cancellationToken)
+{
+    private Dictionary<KvKey, KvPair> _view = [];
+    private byte[] _cursor = [];
+
+    /// <summary>Yields the whole prefix and then its changes. A broker without kv_control is rescanned.</summary>
+    public async IAsyncEnumerable<IReadOnlyList<KvChange>> RunAsync()
+    {
+        bool first = true;
+        while (await PersistAsync(PollAsync).ConfigureAwait(Loop.IsCurrent) is { } changes)
+        {
+            if (first || changes.Length > 0) yield return changes;
+            first = false;
+        }
+        using NoticeSubscription subscription = await NoticeSubscription
+            .OpenAsync(engine, Feeds.Kv, route, null, merged: true, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
+        do
+        {
+            KvChange[] changes = await PersistAsync(RescanAsync).ConfigureAwait(Loop.IsCurrent);
+            if (first || changes.Length > 0) yield return changes;
+            first = false;
+        }
+        while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
+    }
+
+    private async Task<T> PersistAsync<T>(Func<Task<T>> read)
+    {
+        try
+        {
+            return await engine.PersistAsync(read, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        }
+        catch (ConnectionClosedException error)
+        {
+            throw Failures.SubscriptionLost(route, SubscriptionLostReason.ClientClosed, 0, error);
+        }
+    }
+
+    /// <summary>
+    /// Waits for changes and applies them. A failure leaves view and cursor as they were. Null: the broker lacks
+    /// CHANGES.
+    /// </summary>
+    private async Task<KvChange[]?> PollAsync()
+    {
+        KvChangesReply? reply = await engine
+            .OperationAsync(Operations.KvChanges, route, () => engine.InSessionAsync(AskAsync, cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
+        if (reply is null) return null;
+        KvPair[]? pairs =
+            reply.Reset || _cursor.Length == 0 ? null : await FetchAsync(reply).ConfigureAwait(Loop.IsCurrent);
+        KvChange[] changes = pairs is null
+            ? await RescanAsync().ConfigureAwait(Loop.IsCurrent)
+            : Apply(pairs, reply.Removed.Select(removed => (KvKey)removed.Key));
+        _cursor = reply.Cursor;
+        return changes;
+    }
+
+    private async Task<KvChangesReply?> AskAsync(Session session)
+    {
+        if (!session.Capabilities.HasFlag(Capability.KvControl)) return null;
+        var request = new KvChangesRequest
+        {
+            Route = route,
+            Prefix = prefix.ToArray(),
+            Cursor = _cursor,
+            Wait = Bounds.KvWaitMsMax,
+        };
+        KvChangesReply reply = await session.ExchangeAsync(
+            Operations.KvChanges,
+            request,
+            cancellationToken,
+            sent => sent with { Wait = TimeSpan.FromMilliseconds(request.Wait) });
+        return reply.Cursor.Length > 0 ? reply : throw session.Violated("changes without a cursor");
+    }
+
+    /// <summary>Returns the pairs with their large values. Null: one of those was replaced and is gone.</summary>
+    private async Task<KvPair[]?> FetchAsync(KvChangesReply reply)
+    {
+        var pairs = new KvPair[reply.Pairs.Count];
+        try
+        {
+            for (int i = 0; i < pairs.Length; i++)
+            {
+                var pair = new ScannedPair(reply.Pairs[i].Key, reply.Pairs[i].Value, Files.Of(reply.Files, i));
+                pairs[i] = await pair.FetchAsync(engine, route, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            }
+            return pairs;
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.AttachmentNotFound)
+        {
+            return null;
+        }
+    }
+
+    private async Task<KvChange[]> RescanAsync()
+    {
+        Dictionary<KvKey, KvPair> now = [];
+        IAsyncEnumerable<KvPair> pairs = kv.ScanAsync(route, new() { Prefix = prefix }, cancellationToken);
+        await foreach (KvPair pair in pairs.ConfigureAwait(Loop.IsCurrent))
+        {
+            if (now.Count == Bounds.ObsViewItemsMax) throw TooLarge();
+            now[pair.Key] = pair;
+        }
+        KvChange[] changes = Apply(now.Values, [.. _view.Keys.Where(key => !now.ContainsKey(key))]);
+        _view = now; // which also frees the room of a view that was larger
+        return changes;
+    }
+
+    /// <summary>Changes the view, and returns the differences in key order. It touches no other key.</summary>
+    private KvChange[] Apply(IEnumerable<KvPair> present, IEnumerable<KvKey> absent)
+    {
+        List<KvChange> changes = [];
+        foreach (KvKey key in absent)
+        {
+            if (_view.Remove(key)) changes.Add(new(key, default, IsDeleted: true));
+        }
+        foreach (KvPair pair in present)
+        {
+            bool same = _view.TryGetValue(pair.Key, out KvPair? old)
+                && old.Value.Span.SequenceEqual(pair.Value.Span) && old.Attachment == pair.Attachment;
+            if (same) continue;
+            _view[pair.Key] = pair;
+            changes.Add(new(pair.Key, pair.Value) { Attachment = pair.Attachment });
+        }
+        if (_view.Count > Bounds.ObsViewItemsMax) throw TooLarge();
+        return [.. changes.OrderBy(change => change.Key, KvKey.Order)];
+    }
+
+    private Exception TooLarge() => Failures.Named(
+        FitzTelemetry.KvViewOperation, route, Failures.Of(ErrorCodes.ObsViewTooLarge, "the prefix has too many keys"));
+}

@@ -1,0 +1,110 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>How to consume streams.</summary>
+public sealed record StreamConsumeOptions
+{
+    /// <inheritdoc cref="StreamCreateConsumerOptions.Order"/>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.Start"/>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.Since"/>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.Types"/>
+    public IReadOnlyList<string> Types { get; init; } = [];
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.ExceptTypes"/>
+    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.TypePrefix"/>
+    public string TypePrefix { get; init; } = "";
+
+    /// <inheritdoc cref="StreamCreateConsumerOptions.Window"/>
+    public uint Window { get; init; }
+
+    /// <inheritdoc cref="ConsumeOptions.Concurrency"/>
+    public int Concurrency { get; init; } = Defaults.QueueConcurrency;
+
+    /// <inheritdoc cref="ConsumeOptions.Reservation"/>
+    public TimeSpan Reservation { get; init; } = Defaults.QueueReservation;
+
+    /// <inheritdoc cref="ConsumeOptions.Timeout"/>
+    public TimeSpan Timeout { get; init; }
+}
+
+// This part of the class is in the layer of queues, whose consumer it starts.
+public partial class StreamClient
+{
+    /// <summary>
+    /// Lets the broker make one job in a queue for each record of the streams that match a selector, and consumes that
+    /// queue. Processes that name the same queue share the work. The broker keeps the position, also after the result
+    /// is closed; <see cref="DeleteConsumerAsync"/> removes it.
+    /// </summary>
+    /// <remarks>
+    /// A job has its record's body, attachment and headers. The broker adds the headers <c>fitz-stream</c> (the route),
+    /// <c>fitz-offset</c>, <c>fitz-time</c> and, if the record has them, <c>fitz-type</c> and <c>fitz-metadata</c>
+    /// (base64; above 2 KiB only <c>fitz-metadata-size</c>). For other options, call
+    /// <see cref="CreateConsumerAsync"/> and <see cref="QueueClient.ConsumeAsync"/>. The token cancels the wait for the
+    /// broker, not a consumer that was returned.
+    /// </remarks>
+    public virtual async Task<QueueConsumer> ConsumeAsync(
+        string selector,
+        string queue,
+        QueueHandler handler,
+        StreamConsumeOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        var consuming = new ConsumeOptions
+        {
+            Concurrency = options.Concurrency,
+            Reservation = options.Reservation,
+            Timeout = options.Timeout,
+            Attachments = true,
+        };
+        // Its constructor checks the options, so a call with invalid ones creates nothing.
+        Consumer consumer = Failures.Before(
+            FitzTelemetry.StreamCreateConsumerOperation,
+            selector,
+            () => Engine.Loop.Do(() =>
+                new Consumer(Engine, Check.Subject(Operations.QueueEnqueue, queue), handler, consuming)));
+        await EnsureConsumerAsync(queue, selector, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return await Engine.OperationAsync(Operations.QueueReserve, queue, () => consumer.StartAsync(cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
+    }
+
+    /// <summary>Creates the consumer, which is safe to repeat until the request timeout (S-95).</summary>
+    private async Task EnsureConsumerAsync(
+        string queue, string selector, StreamConsumeOptions options, CancellationToken cancellationToken)
+    {
+        var definition = new StreamCreateConsumerOptions
+        {
+            Order = options.Order,
+            Start = options.Start,
+            Since = options.Since,
+            Types = options.Types,
+            ExceptTypes = options.ExceptTypes,
+            TypePrefix = options.TypePrefix,
+            Window = options.Window,
+        };
+        TimeSpan until = Engine.Clock.Now + Engine.Options.RequestTimeout;
+        for (int failures = 0; ; failures++)
+        {
+            try
+            {
+                await CreateConsumerAsync(queue, selector, definition, cancellationToken)
+                    .ConfigureAwait(Loop.IsCurrent);
+                return;
+            }
+            catch (FitzException error) when (Engine.Clock.Now < until && Failures.IsWorthResending(error))
+            {
+                await Engine.Loop.CallAsync(() => Engine.PauseAsync(Defaults.RetryBackoff, failures, cancellationToken))
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+        }
+    }
+}
