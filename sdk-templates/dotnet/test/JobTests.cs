@@ -103,6 +103,53 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public async Task OneTracePassesThroughARecordAndACall()
+    {
+        await using FitzClient client = await ConnectAsync();
+        using ActivityListener listener = Listen();
+        var served = new Deferred<Activity?>();
+        await client.Rpc.ServeAsync("rpc://a/b", (_, _) =>
+        {
+            served.TrySetResult(Activity.Current);
+            return Task.FromResult(ReadOnlyMemory<byte>.Empty);
+        });
+        await using QueueConsumer consumer = await client.Stream.ConsumeAsync(
+            "stream://a/b/*", Jobs, (message, cancelled) => client.Rpc.CallAsync("rpc://a/b", "", null, cancelled));
+        using Activity order = new Activity("order").Start();
+        await client.Stream.AppendAsync("stream://a/b/c", [new(default)]);
+        Activity? own = await served.Task.WaitAsync(Schedules.Patience);
+        Assert.Equal((order.TraceId, "fitz.rpc.process"), (own!.TraceId, own.OperationName));
+    }
+
+    [Fact]
+    public async Task RecordsNearTheirLimitsKeepTheirOwnHeaders()
+    {
+        const string Log = "stream://a/b/c";
+        await using FitzClient client = await ConnectAsync();
+        using ActivityListener listener = Listen();
+        var own = new Dictionary<string, string> { ["k"] = "v" };
+        var full = Enumerable.Range(0, Bounds.StreamHeadersMax).ToDictionary(i => $"{i}", _ => "v");
+        await client.Stream.AppendAsync(Log, [new(default) { Headers = full }]);
+        Assert.Equal(full, (await client.Stream.LastAsync(Log))!.Headers);
+        for (int size = Bounds.StreamRecordBytesMax - 160; size < Bounds.StreamRecordBytesMax; size += 7)
+        {
+            StreamEntry small = new(default) { Headers = own };
+            await client.Stream.AppendAsync(Log, [small, new(new byte[size]) { Headers = own }]);
+            StreamRecord last = (await client.Stream.LastAsync(Log))!;
+            Assert.Equal((size, "v"), (last.Body.Length, last.Headers["k"]));
+        }
+    }
+
+    [Fact]
+    public async Task InvalidOptionsCreateNoStreamConsumer()
+    {
+        await using FitzClient client = await ConnectAsync();
+        await Assert.ThrowsAsync<ConfigException>(() => client.Stream.ConsumeAsync(
+            "stream://a/b/*", Jobs, (_, _) => Task.CompletedTask, new() { Concurrency = 0 }));
+        Assert.False(await client.Stream.DeleteConsumerAsync(Jobs));
+    }
+
+    [Fact]
     public async Task TraceHeadersNeedAListenerAndYieldToTheCallerAndToTheBody()
     {
         await using FitzClient client = await ConnectAsync();

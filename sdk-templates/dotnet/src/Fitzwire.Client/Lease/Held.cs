@@ -1,5 +1,3 @@
-using Fitzwire.Wire;
-
 namespace Fitzwire;
 
 /// <summary>A lease without its handle, which the program may lose sight of.</summary>

@@ -1,0 +1,172 @@
+using Fitzwire.Testing;
+using Fitzwire.Wire;
+using static System.TimeSpan;
+using static Fitzwire.Wire.Operations;
+
+namespace Fitzwire.Tests;
+
+/// <summary>Held keys, counters and changes (K-37 to K-39), with a scripted peer. Only a test moves the time.</summary>
+public sealed class KvControlTests : IAsyncLifetime
+{
+    private const string Route = "kv://a/b/c";
+    private static readonly TimeSpan Ttl = FromSeconds(30);
+
+    private readonly ManualTime _time = new();
+    private readonly Scripted _peer;
+    private readonly List<string> _holders = [];
+    private readonly List<string> _released = [];
+    private FitzClient _client = null!;
+
+    public KvControlTests()
+    {
+        _peer = new(_time) { Adds = Capability.KvControl, Pongs = true };
+        _peer.On(KvHold, hold =>
+        {
+            _holders.Add(hold.Holder);
+            return new() { Version = (ulong)_holders.Count };
+        });
+        _peer.On(KvExtend, _ => new());
+        _peer.On(KvRelease, release =>
+        {
+            _released.Add(release.Holder);
+            return new() { Released = _released.Count == 1 };
+        });
+    }
+
+    public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new());
+
+    public async ValueTask DisposeAsync() => await _time.UntilAsync(() => _client.DisposeAsync().AsTask());
+
+    private static async Task FailsAsync(string code, Func<Task> call) =>
+        Assert.Equal(code, (await Assert.ThrowsAnyAsync<FitzException>(call)).Code);
+
+    private Task<HeldKey> HoldAsync() => _client.Kv.HoldAsync(Route, "leader", "me", Ttl);
+
+    private Task ReconnectAsync() => _time.UntilAsync(async () =>
+    {
+        _peer.Hold = null;
+        _peer.Close();
+        while (_client.Status.Sessions < 2) await _time.Delay(FromMilliseconds(10));
+        await _time.Delay(FromMilliseconds(10));
+    });
+
+    [Fact]
+    public async Task ALateGrantThatHasExpiredIsAskedForAgainByANewHolder()
+    {
+        _peer.Hold = KvHold.Type;
+        _peer.Refuse(KvExtend, ErrorCodes.KvHoldLost);
+        Task<HeldKey> holding = HoldAsync();
+        await _time.PassAsync(FromSeconds(20));
+        await _peer.ReleaseAsync();
+        HeldKey held = await holding.WaitAsync(Schedules.Patience);
+        Assert.Equal((2UL, FromSeconds(27)), (held.Version, held.Remaining));
+        Assert.Equal(2, _holders.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task ANewSessionExtendsAtOnce()
+    {
+        HeldKey held = await HoldAsync();
+        await _time.PassAsync(FromSeconds(5));
+        Assert.DoesNotContain(KvExtend.Type, _peer.Sent);
+        await ReconnectAsync();
+        Assert.InRange(held.Remaining, FromSeconds(26.9), FromSeconds(27));
+    }
+
+    [Fact]
+    public async Task AnExtensionWithoutPermissionLosesTheKey()
+    {
+        HeldKey held = await HoldAsync();
+        _peer.Refuse(KvExtend, ErrorCodes.KvBusy);
+        await _time.PassAsync(FromSeconds(15));
+        Assert.Equal(LeaseState.Held, held.State);
+        _peer.Refuse(KvExtend, ErrorCodes.KvUnauthorized, "no grant");
+        await _time.PassAsync(FromSeconds(2));
+        Assert.True(held.LostToken.IsCancellationRequested);
+        Assert.Equal((ErrorCodes.KvHoldLost, true), (held.Lost!.Code, held.Lost.Text.Contains("no grant")));
+    }
+
+    [Fact]
+    public async Task AReleaseReportsAKeyThatWasGone()
+    {
+        await (await HoldAsync()).ReleaseAsync();
+        HeldKey gone = await HoldAsync();
+        await FailsAsync(ErrorCodes.KvHoldLost, () => gone.ReleaseAsync());
+        await FailsAsync(ErrorCodes.KvHoldLost, () => gone.ReleaseAsync());
+        Assert.Equal(_holders, _released);
+    }
+
+    [Fact]
+    public async Task AResentReleaseSucceedsIfTheFirstHasDeletedTheKey()
+    {
+        HeldKey held = await HoldAsync();
+        _peer.Hold = KvRelease.Type;
+        Task released = held.ReleaseAsync();
+        await _peer.Holding.Task;
+        await ReconnectAsync();
+        await released.WaitAsync(Schedules.Patience);
+        Assert.Equal(2, _released.Count);
+    }
+
+    [Fact]
+    public async Task ADrainCancelsAndReleasesAWaitingHold()
+    {
+        _peer.Hold = KvHold.Type;
+        Task<HeldKey> holding = HoldAsync();
+        await _peer.Holding.Task;
+        await _client.DrainAsync().WaitAsync(Schedules.Patience);
+        await FailsAsync(ErrorCodes.ConnClosed, () => holding);
+        Assert.Equal([KvHold.Type, Messages.Cancel.Type, KvRelease.Type], _peer.Sent);
+        Assert.Equal(_holders, _released);
+    }
+
+    [Fact]
+    public async Task InvalidHoldsSendNothing()
+    {
+        byte[] large = new byte[Bounds.RecordValueMax - 40];
+        await FailsAsync(ErrorCodes.ConfigInvalid, () => _client.Kv.HoldAsync(Route, "k", large, Ttl));
+        await FailsAsync(
+            ErrorCodes.ConfigInvalid, () => _client.Kv.HoldAsync(Route, "k", "v", Ttl, new() { Wait = -Ttl }));
+        Assert.Empty(_peer.Sent);
+    }
+
+    [Fact]
+    public async Task AnIncrementIsRepeatedWhileTheBrokerIsBusy()
+    {
+        _peer.Refuse(KvIncrement, ErrorCodes.KvBusy);
+        Task<long> sum = _client.Kv.IncrementAsync(Route, "n", -2);
+        await _time.PassAsync(FromSeconds(1));
+        _peer.On(KvIncrement, increment => new() { Value = increment.Amount });
+        await _time.PassAsync(FromSeconds(1));
+        Assert.Equal(-2, await sum);
+    }
+
+    [Fact]
+    public async Task ChangesCannotGrowAViewBeyondItsLimit()
+    {
+        const int Page = 4000;
+        int keys = 0;
+        _peer.On(KvBegin, _ => new() { Tx = 1 });
+        _peer.On(KvScan, _ => new() { Pairs = [], HasMore = false });
+        _peer.On(KvRollback, _ => new());
+        _peer.On(KvChanges, changes => new()
+        {
+            Cursor = [1],
+            Reset = changes.Cursor.Length == 0,
+            Pairs = [.. Enumerable.Range(0, changes.Cursor.Length * Page).Select(_ => Next())],
+            Removed = [],
+        });
+        int seen = 0;
+        await FailsAsync(ErrorCodes.ObsViewTooLarge, async () =>
+        {
+            await foreach (IReadOnlyList<KvChange> changes in _client.Kv.WatchPrefixAsync(Route))
+            {
+                seen += changes.Count;
+                Assert.InRange(seen, 0, Bounds.ObsViewItemsMax);
+            }
+        });
+        Assert.Equal(Bounds.ObsViewItemsMax, seen);
+
+        Wire.KvPair Next() => new() { Key = BitConverter.GetBytes(keys++), Value = [] };
+    }
+}
