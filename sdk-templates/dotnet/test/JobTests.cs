@@ -122,6 +122,17 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public async Task HeadersGiveAStreamedCallNoBudget()
+    {
+        await using FitzClient client = await ConnectAsync();
+        await client.Rpc.ServeAsync("rpc://a/b", (request, _) => Task.FromResult<ReadOnlyMemory<byte>>(
+            new[] { (byte)request.Headers.Count, (byte)(request.Budget is null ? 0 : 1) }));
+        var options = new CallOptions { Headers = new Dictionary<string, string> { ["k"] = "v" } };
+        Assert.Equal([1, 0], await client.Rpc.StreamAsync("rpc://a/b", "", options).SingleAsync());
+        Assert.Equal([1, 1], await client.Rpc.CallAsync("rpc://a/b", "", options));
+    }
+
+    [Fact]
     public async Task RecordsNearTheirLimitsKeepTheirOwnHeaders()
     {
         const string Log = "stream://a/b/c";

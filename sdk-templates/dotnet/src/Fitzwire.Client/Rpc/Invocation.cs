@@ -65,7 +65,9 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         (Attachment? large, Attachment? attachment) = Files.Of(call.Files);
         byte[] body =
             large is null ? call.Body : await Download.FetchAsync(Engine, call.Route, large, true, _working.Token);
-        TimeSpan? budget = call.Ext is { } ext ? Units.Time(ext.Budget, 1) : null;
+        // Headers follow a budget, so the largest one stands for none (P-28).
+        bool unlimited = call is { Headers: not null, Ext.Budget: Bounds.RpcBudgetMsMax };
+        TimeSpan? budget = call.Ext is { } ext && !unlimited ? Units.Time(ext.Budget, 1) : null;
         return new(call.Route, body, budget, SendAsync)
         {
             Attachment = attachment,
