@@ -41,6 +41,7 @@ internal sealed class Call(Driver driver, Line line, CancellationToken cancellat
     public T Keep<T>(T handle)
         where T : notnull
     {
+        driver.Hooks[HandleMade] = FixedHeaders.OfCommand;
         driver.Handles[HandleMade] = handle;
         return handle;
     }
@@ -64,6 +65,9 @@ internal sealed class Driver
     }
 
     public ConcurrentDictionary<string, object> Handles { get; } = [];
+
+    /// <summary>The headers that the telemetry hook of a handle's client adds.</summary>
+    public ConcurrentDictionary<string, Dictionary<string, string>> Hooks { get; } = [];
 
     public Time Time { get; } = new();
 
@@ -145,7 +149,9 @@ internal sealed class Driver
         {
             Func<Call, Task<JsonObject?>> run =
                 Commands.Find(line.Cmd) ?? throw new FailureException(line.Cmd, "Unsupported");
-            answer["ok"] = await run(new(this, line, cancel.Token)) ?? [];
+            var call = new Call(this, line, cancel.Token);
+            FixedHeaders.Use(Hooks.GetValueOrDefault(call.HandleName));
+            answer["ok"] = await run(call) ?? [];
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {

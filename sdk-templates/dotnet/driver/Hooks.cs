@@ -25,19 +25,26 @@ internal sealed class EventLogger(Call call) : ILogger
     }
 }
 
-/// <summary>Supplies fixed headers in place of a trace context. The platform has one propagator per process.</summary>
-internal sealed class FixedHeaders(Dictionary<string, string> headers) : DistributedContextPropagator
+/// <summary>
+/// Supplies fixed headers in place of a trace context. The platform has one propagator per process, so each command
+/// selects those of its client.
+/// </summary>
+internal sealed class FixedHeaders : DistributedContextPropagator
 {
+    private static readonly AsyncLocal<Dictionary<string, string>?> Selected = new();
     private static ActivityListener? _listener;
 
-    public override IReadOnlyCollection<string> Fields => headers.Keys;
+    /// <summary>The headers of the command that runs. Handles that it makes inherit them.</summary>
+    public static Dictionary<string, string> OfCommand => Selected.Value ?? [];
 
-    /// <summary>Replaces the headers of earlier clients, which may belong to an earlier scenario.</summary>
-    public static void Use(Dictionary<string, string> headers)
+    public override IReadOnlyCollection<string> Fields => OfCommand.Keys;
+
+    /// <summary>Selects the headers for the rest of a command.</summary>
+    public static void Use(Dictionary<string, string>? headers)
     {
-        Interlocked.Exchange(ref _listener, null)?.Dispose();
-        if (headers.Count == 0) return;
-        Current = new FixedHeaders(headers);
+        Selected.Value = headers;
+        if (headers is not { Count: > 0 } || _listener is not null) return;
+        Current = new FixedHeaders();
         _listener = new()
         {
             ShouldListenTo = source => source.Name == FitzTelemetry.SourceName,
@@ -48,7 +55,7 @@ internal sealed class FixedHeaders(Dictionary<string, string> headers) : Distrib
 
     public override void Inject(Activity? activity, object? carrier, PropagatorSetterCallback? setter)
     {
-        foreach ((string name, string value) in headers) setter?.Invoke(carrier, name, value);
+        foreach ((string name, string value) in OfCommand) setter?.Invoke(carrier, name, value);
     }
 
     public override void ExtractTraceIdAndState(
