@@ -120,6 +120,8 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 	switch {
 	case m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch"):
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
+	case m.WaitsForWriter && m.Stores && m.Wait != nil && !m.Attaches():
+		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.writing", "ask_writing"), arguments)
 	case m.Attaches():
 		files := m.Request.Fields[slices.IndexFunc(m.Request.Fields, (*descriptor.Field).NamesFiles)]
 		return fmt.Sprintf("await %s(self._engine, %s, field=%s, file=%s)", f.helper(".._durable.sending", "ask_attaching"),

@@ -2,7 +2,8 @@
 
 """Hooks that connect the SDK to OpenTelemetry: a span for each operation, its duration, and counters of what happens.
 
-The W3C trace context travels in the headers of a queue message, so that its handler continues the sender's trace.
+The W3C trace context travels in the headers of queue messages, stream records and calls, so that a handler
+continues the sender's trace.
 
 Pass them to `fitzwire.connect(hooks=Tracing())`. The package opentelemetry-api is needed.
 """
@@ -40,7 +41,7 @@ class Tracing(fitzwire.Hooks):
         span = self._tracer.start_span(f"fitz.{operation.name}", kind=trace.SpanKind.CLIENT, attributes={**about})
         span.set_attribute("fitz.route", operation.route)  # in spans only, there are too many for a metric
         began = time.perf_counter()
-        sending = operation.name in ("queue.send", "queue.send_many")
+        sending = operation.name in ("queue.send", "queue.send_many", "stream.append", "commit")
         outer = context.attach(trace.set_span_in_context(span)) if sending else None  # for inject
 
         def end(error: BaseException | None) -> None:
@@ -61,7 +62,7 @@ class Tracing(fitzwire.Hooks):
 
     def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None]:
         sender = propagate.extract(headers)
-        span = self._tracer.start_span("fitz.queue.process", sender, trace.SpanKind.CONSUMER)
+        span = self._tracer.start_span("fitz.process", sender, trace.SpanKind.CONSUMER)
         outer = context.attach(trace.set_span_in_context(span, sender))
 
         def end(error: BaseException | None) -> None:

@@ -12,6 +12,7 @@ from streams import Ahead, Listing
 
 from fitzwire import (
     Client,
+    HeldKey,
     InventoryObserver,
     KvTransaction,
     Lease,
@@ -42,6 +43,7 @@ class Handle:
     handlers: dict[int, tuple[RpcRequest, asyncio.Future[Result]]] | None = None
     """Those of a worker that run, by their numbers, each with what ends it."""
     transaction: KvTransaction | None = None
+    held: HeldKey | None = None
     consumer: QueueConsumer | None = None
     endings: dict[int, asyncio.Future[Result]] | None = None
     """What ends the handlers of a consumer that run, by the ids of their messages."""

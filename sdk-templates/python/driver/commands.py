@@ -22,6 +22,7 @@ from vector import read_vector
 from fitzwire import (
     ConnStatus,
     FitzEvent,
+    HeldKey,
     Hooks,
     Inventory,
     InventoryChange,
@@ -46,7 +47,7 @@ COMMANDS: dict[str, Command] = {}
 
 FEATURES = (
     "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
-    "kv queue stream schedule transfer levels workers"
+    "kv queue stream schedule transfer levels workers kv_control stream_control"
 )
 
 HELLO: Result = {
@@ -69,6 +70,7 @@ ARGUMENTS = set(
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
     number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
+    keys order window
     """.split()
 )
 """The arguments of all commands."""
@@ -239,15 +241,15 @@ def terms(call: Call) -> Result:
 
 def keep_lease(call: Call, lease: Lease) -> Result:
     """Keeps a lease and reports its loss."""
-
-    async def watch() -> None:
-        lost = await lease.wait_lost()
-        if lost is not None:
-            call.emit("lease.lost", describe(lost))
-
     call.keep(Handle(lease=lease))
-    call.driver.background(watch())
+    call.driver.background(report_loss(call, lease, "lease.lost"))
     return written(lease)
+
+
+async def report_loss(call: Call, held: Lease | HeldKey, event: str) -> None:
+    lost = await held.wait_lost()
+    if lost is not None:
+        call.emit(event, describe(lost))
 
 
 def written(lease: Lease) -> Result:
@@ -283,11 +285,14 @@ async def lease_release(call: Call) -> None:
 
 @command("lease.status")
 async def lease_status(call: Call) -> Result:
-    lease = call.lease
-    out = {**written(lease), "state": lease.state}
-    if lease.state == "held":
-        out["deadline_ms"] = whole_ms(lease.remaining)
-    return out if lease.lost is None else {**out, "why": describe(lease.lost)}
+    return written(call.lease) | status_of(call.lease)
+
+
+def status_of(held: Lease | HeldKey) -> Result:
+    out: Result = {"state": held.state}
+    if held.state == "held":
+        out["deadline_ms"] = whole_ms(held.remaining)
+    return out if held.lost is None else {**out, "why": describe(held.lost)}
 
 
 def whole_ms(seconds: float) -> int:
@@ -473,14 +478,14 @@ def body_of(args: Result) -> bytes:
 async def rpc_call(call: Call) -> Result:
     source = call.handle("source", call.args["source"]) if call.args.get("source") else None
     sink = io.BytesIO() if call.args.get("download") else None
-    options = call.given("route", "timeout_ms")
+    options = call.given("route", "timeout_ms", "headers")
     answer = await call.client.rpc.call(body=body_of(call.args), upload=source, download=sink, **options)
     return {"bytes": answer.hex()} | ({} if sink is None else {"downloaded": sink.getvalue().hex()})
 
 
 @command("rpc.stream")
 async def rpc_stream(call: Call) -> None:
-    frames = call.client.rpc.stream(body=body_of(call.args), **call.given("route", "timeout_ms"))
+    frames = call.client.rpc.stream(body=body_of(call.args), **call.given("route", "timeout_ms", "headers"))
     stream = Ahead(frames, lambda frame: {"bytes": frame.hex()}, SUBSCRIPTION_AHEAD)
     call.keep(Handle(stream=stream))
     stream.start()
@@ -495,7 +500,7 @@ async def rpc_serve(call: Call) -> None:
         id = next(numbers)
         handlers[id] = request, asyncio.get_running_loop().create_future()
         budget = {} if request.budget is None else {"budget_ms": whole_ms(request.budget)}
-        content = {"bytes": request.body.hex(), **attached(request.attachment)}
+        content = {"bytes": request.body.hex(), "headers": dict(request.headers), **attached(request.attachment)}
         call.emit("rpc.request", {"request": id, "route": request.route, **content, **budget})
         try:
             args = await handlers[id][1]

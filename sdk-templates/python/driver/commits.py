@@ -24,6 +24,8 @@ def add_part(commit: Commit, part: Result) -> None:
             commit.delete(route, key, **integers(part, "if_version"))
         case "check":
             commit.check(route, key, int(part.get("version") or 0))
+        case "increment":
+            commit.increment(route, key, int(part.get("amount") or 0), **times)
         case "append":
             commit.append(route, stream_entry(part), **integers(part, "expected_offset"))
         case "send":
@@ -46,4 +48,4 @@ async def commit_apply(call: Call) -> Result:
     if fence := args.get("fence"):
         commit.fence_token(fence["route"], int(fence["fencing_token"]), fence["lifetime"])
     results = await (call.client if args.get("message") is None else message_of(call)).commit(commit)
-    return {"results": [str(result) for result in results]}
+    return {"results": [str(result % (1 << 64)) for result in results]}

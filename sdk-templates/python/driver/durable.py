@@ -4,18 +4,27 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
 from call import Call, Handle, Result
-from commands import SUBSCRIPTION_AHEAD, body_of, command, end_as_asked, keep_subscription, notice_event
+from commands import (
+    SUBSCRIPTION_AHEAD,
+    body_of,
+    command,
+    end_as_asked,
+    keep_subscription,
+    notice_event,
+    report_loss,
+    status_of,
+)
 from failure import Failure
 from payloads import attached, attaching
 from streams import Ahead
 
-from fitzwire import KvChange, QueueMessage, ScheduleEntry, StreamEntry, StreamRecord
+from fitzwire import KvChange, KvEntry, QueueConsumer, QueueMessage, ScheduleEntry, StreamEntry, StreamRecord
 
 
 def binary(args: Result, name: str) -> bytes:
@@ -28,7 +37,14 @@ def integers(args: Result, *names: str) -> Result:
 
 
 def stream_entry(args: Result) -> StreamEntry:
-    return StreamEntry(body_of(args), binary(args, "metadata"), args.get("type") or "")
+    return StreamEntry(body_of(args), binary(args, "metadata"), args.get("type") or "", args.get("headers") or {})
+
+
+def since_of(args: Result) -> Result:
+    """Returns the option since, if it is given."""
+    if args.get("since_ms") is None:
+        return {}
+    return {"since": datetime.fromtimestamp(0, UTC) + timedelta(milliseconds=int(args["since_ms"]))}
 
 
 def read_at_once(call: Call, items: AsyncIterator[Any], write: Callable[[Any], Result]) -> Handle:
@@ -71,12 +87,14 @@ async def kv_put(call: Call) -> None:
     key, value = binary(call.args, "key"), body_of(call.args)
     if call.has("transaction") and (option := attaching(call.args)):
         return await call.handle("transaction").put_attachment(key, value, **option)
-    await kv_method(call, "put")(key, value)
+    ttl = call.given("ttl_ms")
+    await kv_method(call, "put_with_ttl" if ttl else "put")(key, value, **ttl)
 
 
 @command("kv.insert")
 async def kv_insert(call: Call) -> None:
-    await kv_method(call, "insert")(binary(call.args, "key"), body_of(call.args))
+    ttl = call.given("ttl_ms")
+    await kv_method(call, "insert_with_ttl" if ttl else "insert")(binary(call.args, "key"), body_of(call.args), **ttl)
 
 
 @command("kv.delete")
@@ -86,7 +104,17 @@ async def kv_delete(call: Call) -> None:
 
 @command("kv.get_entry")
 async def kv_get_entry(call: Call) -> Result:
-    entry = await kv_method(call, "get_entry")(binary(call.args, "key"))
+    return kv_entry(await kv_method(call, "get_entry")(binary(call.args, "key")))
+
+
+@command("kv.get_many")
+async def kv_get_many(call: Call) -> Result:
+    keys: list[str] = call.args.get("keys") or []
+    entries = await call.client.kv.get_many(call.args.get("route") or "", map(bytes.fromhex, keys))
+    return {"items": [kv_entry(entry) for entry in entries]}
+
+
+def kv_entry(entry: KvEntry | None) -> Result:
     if entry is None:
         return {}
     expires_at = entry.expires_at and round(entry.expires_at.timestamp() * 1000)
@@ -140,6 +168,26 @@ def kv_change(change: KvChange) -> Result:
     return {"key": change.key.hex()} | (
         {} if change.deleted else {"bytes": change.value.hex(), **attached(change.attachment)}
     )
+
+
+@command("kv.hold")
+async def kv_hold(call: Call) -> Result:
+    terms: Result = {"route": "", "ttl": 0} | call.given("route", "ttl_ms", "wait_ms")
+    held = await call.client.kv.hold(key=binary(call.args, "key"), value=body_of(call.args), **terms)
+    call.keep(Handle(held=held))
+    call.driver.background(report_loss(call, held, "kv.lost"))
+    return {"version": str(held.version)}
+
+
+@command("kv.held")
+async def kv_held(call: Call) -> Result:
+    held = call.handle("held")
+    return {"version": str(held.version), **status_of(held)}
+
+
+@command("kv.release")
+async def kv_release(call: Call) -> None:
+    await call.handle("held").release()
 
 
 # Queues.
@@ -224,6 +272,13 @@ async def queue_subscribe(call: Call) -> None:
 
 @command("queue.consume")
 async def queue_consume(call: Call) -> None:
+    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms", "attachments")
+    options |= call.given("complete_on_return", "stop_when_stuck")
+    await keep_consumer(call, partial(call.client.queue.consume, **options))
+
+
+async def keep_consumer(call: Call, consume: Callable[..., Awaitable[QueueConsumer]]) -> None:
+    """Starts a consumer whose handlers run until `queue.finish`."""
     endings: dict[int, asyncio.Future[Result]] = {}
 
     async def handle(message: QueueMessage) -> None:
@@ -243,9 +298,7 @@ async def queue_consume(call: Call) -> None:
                 del endings[message.id]
         end_as_asked(ending.result())
 
-    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms", "attachments")
-    options |= call.given("complete_on_return", "stop_when_stuck")
-    call.keep(Handle(consumer=await call.client.queue.consume(handler=handle, **options), endings=endings))
+    call.keep(Handle(consumer=await consume(handler=handle), endings=endings))
 
 
 @command("queue.finish")
@@ -299,6 +352,8 @@ def stream_record(record: StreamRecord) -> Result:
         "route": record.route,
         "bytes": record.body.hex(),
         "metadata": record.metadata.hex(),
+        "type": record.type,
+        "headers": dict(record.headers),
         "created_at_ms": round(record.created_at.timestamp() * 1000),
         **attached(record.attachment),
     }
@@ -308,11 +363,16 @@ def stream_record(record: StreamRecord) -> Result:
 async def stream_read(call: Call) -> None:
     read = call.client.stream.follow if call.args.get("follow") else call.client.stream.read
     options = call.given("selector", "types", "except_types", "type_prefix", "page_size", "from_end", "fail_on_removed")
-    options |= integers(call.args, "data_id")
-    if call.args.get("since_ms") is not None:
-        options["since"] = datetime.fromtimestamp(0, UTC) + timedelta(milliseconds=int(call.args["since_ms"]))
+    options |= integers(call.args, "data_id") | since_of(call.args)
     reader = read(from_=int(call.args.get("from") or 0), **options)
     read_at_once(call, aiter(reader), stream_record).reader = reader
+
+
+@command("stream.consume")
+async def stream_consume(call: Call) -> None:
+    options = call.given("selector", "queue", "order", "start", "types", "except_types", "type_prefix")
+    options |= call.given("concurrency", "reservation_ms", "timeout_ms") | integers(call.args, "window")
+    await keep_consumer(call, partial(call.client.stream.consume, **options, **since_of(call.args)))
 
 
 @command("stream.position")

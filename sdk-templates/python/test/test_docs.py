@@ -194,5 +194,5 @@ async def test_operations_are_traced(broker: dict[str, str], monkeypatch: pytest
         async with client.queue.consume("queue://traced/a/b", handle):
             inside = await handled.get()
     by_name: dict[str, Any] = {span.name: span for span in spans.get_finished_spans()}
-    sending, processing = by_name["fitz.queue.send"], by_name["fitz.queue.process"]
+    sending, processing = by_name["fitz.queue.send"], by_name["fitz.process"]
     assert (processing.parent.span_id, processing.context) == (sending.context.span_id, inside)

@@ -205,7 +205,7 @@ async def test_loops_that_are_left_end_what_they_hold_and_a_reader_goes_on(broke
 
 
 async def test_a_watched_prefix_is_bounded(broker: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("fitzwire._kv.client.OBS_VIEW_ITEMS_MAX", 1)
+    monkeypatch.setattr("fitzwire._kv.watch.OBS_VIEW_ITEMS_MAX", 1)
     keys = route("kv")
     async with connected(broker) as client:
         await client.kv.put(keys, "a", "1")

@@ -21,6 +21,7 @@ from ._durable.levels import Level, Writes
 from ._durable.transaction import Transactions
 from ._gen.clients import GeneratedDomains
 from ._kv.client import KvClient
+from ._kv.held import Holds
 from ._lease.client import LeaseClient
 from ._lease.handle import Leases
 from ._lease.observer import Observers
@@ -40,6 +41,7 @@ from ._transfer.link import DOWNLOAD, UPLOAD, Link
 
 SERVICES: Final[tuple[type[Service], ...]] = (
     Leases,  # first: a program must learn that a lease is lost before anything else about the end of its session
+    Holds,
     Observers,
     Writes,
     Transactions,
@@ -208,7 +210,7 @@ class Client(GeneratedDomains):
         await _shutdown.drain(self._engine)
 
     async def aclose(self) -> None:
-        """Releases every lease, flushes the outboxes, ends its subscriptions and its session, and waits for that.
+        """Releases every lease and held key, flushes the outboxes, ends subscriptions and session, and waits for that.
 
         All that is done within the close timeout, also when the call is cancelled. It can be called again; calls that
         are running fail with `conn.closed`.

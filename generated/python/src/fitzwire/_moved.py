@@ -14,9 +14,11 @@ from typing import Any, Final, cast
 from ._client import ClientStats
 from ._core.address import Address
 from ._core.subscription import Notice
+from ._durable.records import StreamEntry
 from ._gen import methods
-from ._gen.commit import CommitPartSend
-from ._kv.client import KvChange, KvPair
+from ._gen.commit import CommitPartAppend, CommitPartSend
+from ._kv.transaction import KvPair
+from ._kv.watch import KvChange
 from ._queue.outbox import OutboxCounts
 from ._stream.reader import StreamRecord
 
@@ -33,10 +35,10 @@ MOVED: Final[dict[str, dict[str, str]]] = {
     "_handle": {"_lease.handle": "Lease", "_base.opening": "Opening"},
     "_inventory": {"_lease.inventory": "Inventory Item"},
     "_invocation": {"_rpc.invocation": "RpcRequest"},
-    "_kv": {"_kv.client": "KvChange KvClient KvPair KvTransaction"},
+    "_kv": {"_kv.client": "KvClient", "_kv.transaction": "KvPair KvTransaction", "_kv.watch": "KvChange"},
     "_lease": {"_lease.client": "LeaseClient"},
     "_list": {"_lease.list": "Cursor LeaseChange LeaseEntry LeasePage Page Pager"},
-    "_logs": {"_stream.client": "StreamClient StreamEntry StreamInfo StreamWriter"},
+    "_logs": {"_stream.client": "StreamClient StreamInfo StreamWriter", "_durable.records": "StreamEntry"},
     "_message": {"_queue.message": "QueueMessage"},
     "_notice": {
         "_notice.client": "NoticeClient",
@@ -61,7 +63,16 @@ MOVED: Final[dict[str, dict[str, str]]] = {
 }
 """By released module: the modules that have its names. They are the public classes, and what their instances hold."""
 
-GROWN: Final[tuple[Any, ...]] = (Address, ClientStats, KvChange, KvPair, Notice, OutboxCounts, StreamRecord)
+GROWN: Final[tuple[Any, ...]] = (
+    Address,
+    ClientStats,
+    KvChange,
+    KvPair,
+    Notice,
+    OutboxCounts,
+    StreamEntry,
+    StreamRecord,
+)
 """The classes with more fields than a release has pickled. With slots, a pickle is only the list of the values."""
 
 
@@ -94,7 +105,8 @@ def install() -> None:
     generated: list[Any] = [one for name in methods.__all__ if is_dataclass(one := getattr(methods, name))]
     for kind in (*GROWN, *generated):  # the spec can add a field to any generated class
         kind.__setstate__ = set_state
-    cast(Any, CommitPartSend).__setstate__ = set_slots  # a Commit holds it, and job options extend it
+    for part in (CommitPartAppend, CommitPartSend):  # a Commit holds them, and later fields extend them
+        cast(Any, part).__setstate__ = set_slots
     for released in MOVED:
         name = f"{__package__}.{released}"
         vars(sys.modules.setdefault(name, ModuleType(name)))["__getattr__"] = partial(find, released)

@@ -11,6 +11,7 @@ from ._base.error import FitzError
 from ._base.failures import failure
 from ._core.engine import Engine
 from ._core.session import Session
+from ._kv.held import Holds
 from ._lease.handle import Leases
 from ._lease.observer import Observers
 from ._queue.consumer import Consumers
@@ -67,12 +68,14 @@ async def close(engine: Engine) -> None:
     consumers, link = engine.state(Consumers), engine.state(Link)
     closed = reject_new_work(engine)
     session, begun = engine.latest, clock.now()
+    engine.state(Holds).close(closed)
     if session is not None:
         # A broker that does not answer gets half of the close timeout for releases, outcomes, outboxes and notices.
         late = begun + timeout / 2
         await engine.state(Leases).release_all(session, closed, timeout / 2)
         await consumers.end_jobs(begun + timeout / 4)
         await consumers.await_replies(session, late)
+        await engine.state(Holds).await_releases(session, late)
         for sender in list(engine.state(Outboxes).holding):
             await sender.flush(closed, late)
         await engine.window.confirm(late)  # a program that must know calls flush

@@ -13,6 +13,7 @@ from ._core.options import Options, TokenSource
 from ._core.subscription import Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
 from ._core.transport import Dial, Dialling, Receiver, Transport
 from ._durable.levels import Level
+from ._durable.records import StreamEntry
 from ._gen import errors as _errors
 from ._gen import methods as _methods
 from ._gen.errors import *  # noqa: F403
@@ -31,8 +32,11 @@ from ._gen.names import (
     SubscriptionLostReason,
 )
 from ._gen.telemetry import Attribute, Metric
-from ._kv.client import KvChange, KvClient, KvPair, KvTransaction
+from ._kv.client import KvClient
 from ._kv.entry import KvEntry
+from ._kv.held import HeldKey
+from ._kv.transaction import KvPair, KvTransaction
+from ._kv.watch import KvChange
 from ._lease.client import LeaseClient
 from ._lease.handle import Lease
 from ._lease.inventory import Inventory
@@ -60,7 +64,7 @@ from ._queue.outbox import Outbox, OutboxCounts, OutboxFull, OutboxInDoubt
 from ._rpc.client import RpcClient, RpcWorker
 from ._rpc.invocation import RpcHandler, RpcRequest
 from ._schedule.client import ScheduleClient
-from ._stream.client import StreamClient, StreamEntry, StreamInfo, StreamWriter
+from ._stream.client import StreamClient, StreamInfo, StreamWriter
 from ._stream.reader import StreamReader, StreamRecord
 from ._transfer.attachment import Attachment
 
@@ -84,6 +88,7 @@ __all__ = [
     "FitzError",
     "FitzEvent",
     "Fresh",
+    "HeldKey",
     "Hooks",
     "Inventory",
     "InventoryChange",

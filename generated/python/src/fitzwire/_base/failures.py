@@ -127,6 +127,11 @@ def is_transient(error: object) -> bool:
     )
 
 
+def is_worth_resending(error: FitzError) -> bool:
+    """Whether an error is transient, and the broker is neither too old for the request nor at fault."""
+    return is_transient(error) and error.code not in ("conn.unsupported", "protocol.violation")
+
+
 def is_put_off(op: OneWay[Any], reply: bytes) -> bool:
     """Whether a reply is a refusal for a reason that passes."""
     refusal = decode_refusal(reply)

@@ -45,13 +45,13 @@ class Hooks:
         """Called for what happens in the background, after the client has acted on it."""
 
     def inject(self, headers: dict[str, str]) -> None:
-        """Called after `begin` of a send, an outbox's put or a commit with messages, to add headers like `traceparent`.
+        """Adds headers like `traceparent` to queue messages, stream records and calls, after `begin` of the operation.
 
-        The caller's own headers win. A request that would become too large is sent without the added ones.
+        The caller's own headers win. The added ones are left out if they exceed a limit, or the broker is too old.
         """
 
     def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None] | None:
-        """Called with a message's headers in its handler's task, so the handler sees the context variables set here.
+        """Gets the headers of a message or call in its handler's task, which sees the context variables set here.
 
         What it returns is called when the handler ends, with its error.
         """

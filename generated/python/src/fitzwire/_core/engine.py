@@ -17,6 +17,7 @@ from .._base.failures import code_of, failure, hide, invalid, is_transient, is_u
 from .._base.logging import log, log_event
 from .._base.operation import Backoff, Named, Operation
 from .._base.telemetry import FitzEvent, OperationInfo, overridden
+from .._gen.bounds import RECORD_VALUE_MAX
 from .._gen.defaults import (
     DEFAULT_URL,
     GAP_BACKOFF,
@@ -44,6 +45,9 @@ S = TypeVar("S", bound=Service)
 
 AHEAD: Final = 5
 """Turns of the event loop in which blocks and their tasks hear that a lease is lost, before a logger does (L-96)."""
+
+FRAME_BYTES: Final = 16
+"""What a transport message adds to a request."""
 
 FAILOVER_SESSION: Final = 1.0
 """How long a session with a new broker lifetime must last to reset the backoff, in seconds.
@@ -330,6 +334,11 @@ class Engine:
     def offers(self, capability: int) -> bool:
         """Whether the broker of the latest session has a capability."""
         return self.latest is not None and self.latest.capabilities & int(capability) != 0
+
+    @property
+    def request_max(self) -> float:
+        """The size in bytes of the largest request that the broker of the latest session accepts."""
+        return RECORD_VALUE_MAX if self.latest is None else min(RECORD_VALUE_MAX, self.latest.frame_max - FRAME_BYTES)
 
     def require(self, capability: int) -> None:
         """Fails unless the broker of the latest session has a capability."""

@@ -8,8 +8,9 @@ from collections.abc import Awaitable, Callable
 from math import ceil
 from typing import Final, TypeVar
 
+from .._base.clock import Seconds
 from .._base.error import FitzError
-from .._base.failures import is_unsent
+from .._base.failures import is_unsent, is_worth_resending
 from .._base.operation import OneWay, Operation
 from .._core.engine import Engine
 from .._core.method import SECOND_MS
@@ -58,8 +59,31 @@ async def resending(
         attempt += 1
 
 
-async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q]) -> A:
-    """Sends a write that is one request. It is never resent once it may have been applied."""
-    reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request))
+async def resend_idempotent(engine: Engine, send: Callable[[], Awaitable[T]]) -> T:
+    """Repeats an operation that is safe to repeat after every transient error, until the request timeout (S-95)."""
+    late, attempt = engine.clock.now() + engine.request_timeout, 0
+    while True:
+        try:
+            return await send()
+        except FitzError as error:
+            if not is_worth_resending(error) or engine.clock.reached(late):
+                raise
+        await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))
+        attempt += 1
+
+
+async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q], wait: Seconds = 0) -> A:
+    """Sends a write that is one request. It is never resent once it may have been applied.
+
+    The reply may take wait longer than the request timeout.
+    """
+    timeout = wait + engine.request_timeout
+    reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request, timeout))
     engine.state(Writes).count += 1
     return reply
+
+
+async def ask_writing(engine: Engine, op: Operation[Q, A], request: Q, wait: Seconds) -> A:
+    """Is `Engine.ask` for a write whose caller says how long it may wait for its route."""
+    with engine.operating(op, op.subject(request)):
+        return await write(engine, op, lambda _: request, wait)

@@ -10,6 +10,7 @@ from .._base.clock import Seconds
 from .._base.failures import naming as _naming
 from .._core.method import encode_duration as _encode_duration
 from .._core.window import Data, bytes_of as _bytes_of
+from .._durable.writing import ask_writing as _ask_writing
 from .kv import KV_INCREMENT, KvIncrementRequest as WireKvIncrementRequest
 
 if TYPE_CHECKING:
@@ -48,5 +49,5 @@ class KvMethods:
                 buffered=buffered or None,
                 wait=None if wait is None else _encode_duration("wait", wait, 1),
             )
-        _reply = await self._engine.ask(KV_INCREMENT, _request, wait=(5000 if _request.wait is None else _request.wait) / 1000)
+        _reply = await _ask_writing(self._engine, KV_INCREMENT, _request, wait=(5000 if _request.wait is None else _request.wait) / 1000)
         return _reply.value

@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 from datetime import timedelta
-from typing import Unpack, get_args
+from typing import Unpack
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
-from .._base.failures import invalid, is_unsent, named
+from .._base.failures import is_unsent, naming
 from .._base.opening import Opening
 from .._core.options import check_number, check_owner, check_seconds, check_ttl
 from .._core.session import check
 from .._core.subscription import BUFFER_MAX
+from .._core.tenure import OnLost, check_on_lost
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
 from .._gen.lease_methods import LeaseMethods
 from .acquire import Terms, grant
-from .handle import Held, Lease, Leases, OnLost
+from .handle import Held, Lease, Leases
 from .keys import LeaseKey
 from .list import Cursor, LeasePages, Pager
 from .observer import InventoryObserver, ObserveOptions
@@ -99,8 +100,8 @@ class LeaseClient(LeaseMethods):
         auto_renew: bool,
         on_lost: OnLost,
     ) -> Lease:
-        if on_lost not in get_args(OnLost):
-            raise named("lease.acquire", route, invalid(f'on_lost must be "cancel" or "signal", not {on_lost!r}'))
+        with naming(LEASE_ACQUIRE, route):
+            check_on_lost(on_lost)
         taking = self._take(route, ttl, wait, owner_id, auto_renew)
         return Lease(await self._engine.operation(LEASE_ACQUIRE, route, taking), on_lost)
 

@@ -5,22 +5,32 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing, suppress
 from functools import partial
 from math import ceil, inf
+from typing import Final
 
 from .._base.channel import Channel
 from .._base.clock import TICK, Scope, Seconds, first
 from .._base.codec import encode_record
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid, violation
-from .._core.engine import Engine
+from .._core.engine import Engine, call_hook
 from .._core.options import size_of
 from .._core.session import Session, check, encode
 from .._core.window import Data, bytes_of
-from .._gen.bounds import ATTACHMENT_LIST_BYTES, RPC_BUDGET_MS_MAX, RPC_REQUEST_BODY_MAX, SDK_FRAME_OVERHEAD
-from .._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest, RpcFile, RpcResponse
+from .._durable.headers import encode_headers, headers_size, merged, within
+from .._durable.propagation import injected
+from .._gen.bounds import (
+    ATTACHMENT_LIST_BYTES,
+    RPC_BUDGET_MS_MAX,
+    RPC_HEADERS_BYTES_MAX,
+    RPC_HEADERS_MAX,
+    RPC_REQUEST_BODY_MAX,
+    SDK_FRAME_OVERHEAD,
+)
+from .._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest, RpcFile, RpcHeader, RpcResponse
 from .._gen.session import Capability
 from .._transfer.attachment import Content, Writable
 from .._transfer.bodies import SMALL_BODY, fetch_body, payloads_of
@@ -30,6 +40,9 @@ from .._transfer.link import UPLOAD, link_of
 from .calls import Answered, Outgoing, calls_in
 from .pipes import Payload, attachment_payload, body_payload, send_pipes
 
+HEADER_LIST_BYTES: Final = 7
+"""What a call adds to its headers: their count, their flag, and the flags of the fields before them."""
+
 
 async def frames(
     engine: Engine,
@@ -38,11 +51,12 @@ async def frames(
     timeout: Seconds,
     upload: Content | None,
     download: Writable | None,
+    headers: Mapping[str, str] | None,
     joined: bool,
 ) -> AsyncGenerator[bytes, None]:
     """Makes a call and yields the bodies of its frames. joined says that the reader keeps them all."""
     with engine.operating(RPC_CALL, route):
-        calling = Calling(engine, route, timeout, download)
+        calling = Calling(engine, route, timeout, download, headers)
         request = bytes_of(body)
         while True:
             call = calling.call
@@ -67,7 +81,9 @@ async def frames(
 class Calling:
     """What a call needs besides its entry in a session."""
 
-    def __init__(self, engine: Engine, route: str, timeout: Seconds, download: Writable | None) -> None:
+    def __init__(
+        self, engine: Engine, route: str, timeout: Seconds, download: Writable | None, headers: Mapping[str, str] | None
+    ) -> None:
         if not timeout > 0:
             raise invalid(f"timeout must be above 0 s, not {timeout}")
         self._engine = engine
@@ -77,6 +93,16 @@ class Calling:
         self._sink = None if download is None else Sink(download)
         self._sent = False
         self._fetched = 0  # bytes of large bodies
+        self._own_headers = None if headers is None else encode_headers(RpcHeader, headers)
+        self._headers = self._with_injected(self._own_headers)
+
+    def _with_injected(self, own: tuple[RpcHeader, ...] | None) -> tuple[RpcHeader, ...] | None:
+        """Adds the headers of the `inject` hook if the broker takes them and they are within the limits (P-47)."""
+        inject = self._engine.inject
+        if inject is None or not self._engine.offers(Capability.CALL_HEADERS):
+            return own
+        headers = merged(RpcHeader, own, call_hook(injected, inject) or ())
+        return headers if headers and within(headers, RPC_HEADERS_MAX, RPC_HEADERS_BYTES_MAX) else own
 
     def _new_call(self) -> Outgoing:
         # Frames are bounded by their bytes, not by their number (P-42).
@@ -97,10 +123,14 @@ class Calling:
         engine, streams = self._engine, upload is not None or self._sink is not None
         if streams:
             engine.require(Capability.TRANSFER)
+        if self._own_headers:
+            engine.require(Capability.CALL_HEADERS)
         payloads: list[Payload] = []
         if len(body) > SMALL_BODY and engine.offers(Capability.TRANSFER):
             check(RPC_CALL, self._route)
-            if len(body) > RPC_REQUEST_BODY_MAX - size_of(self._route) - (ATTACHMENT_LIST_BYTES if streams else 0):
+            beside = size_of(self._route) + (ATTACHMENT_LIST_BYTES if streams else 0)
+            beside += HEADER_LIST_BYTES + headers_size(self._headers) if self._headers else 0
+            if len(body) > RPC_REQUEST_BODY_MAX - beside:
                 payloads, body = [body_payload(engine, body)], b""
         if upload is not None:
             payloads.append(attachment_payload(upload))
@@ -122,9 +152,15 @@ class Calling:
     def _message(self, body: bytes, files: tuple[RpcFile, ...] | None) -> bytes:
         attachments = self._sink is not None or None
         left = min(max(self._due - self._engine.clock.now() - TICK, 0) * 1000, RPC_BUDGET_MS_MAX)
-        ext = RpcBudgetExt(budget=ceil(left)) if self._due < inf or attachments or files else None
+        ext = RpcBudgetExt(budget=ceil(left)) if self._due < inf or attachments or files or self._headers else None
         request = RpcCallRequest(
-            call_id=self.call.id, route=self._route, body=body, ext=ext, attachments=attachments, files=files
+            call_id=self.call.id,
+            route=self._route,
+            body=body,
+            ext=ext,
+            attachments=attachments,
+            files=files,
+            headers=self._headers,
         )
         return encode_record(RPC_CALL.type, encode(RPC_CALL, request))
 
@@ -138,6 +174,10 @@ class Calling:
                 return False
             calls = calls_in(session)
             calls.check_support()
+            if self._own_headers:
+                session.require_all(Capability.CALL_HEADERS)
+            if self._headers and not session.capabilities & Capability.CALL_HEADERS:  # it has replaced one that had it
+                self._headers = None
             call.id = calls.next_id()
             window.charge(session, self._message(body, files))
             call.session, calls.outgoing[call.id] = session, call

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Generator
+from collections.abc import Awaitable, Callable, Generator, Mapping
 from contextlib import contextmanager
 from functools import partial
 from inspect import isawaitable
@@ -15,9 +15,11 @@ from .._base.codec import Refusal
 from .._base.error import FitzError
 from .._base.failures import coded, failure, invalid, named, text_of
 from .._base.telemetry import FitzEvent
+from .._core.engine import call_hook
 from .._core.session import Session, record
 from .._core.window import Data, bytes_of
-from .._gen.bounds import RPC_RESPONSE_BODY_MAX
+from .._durable.headers import decode_headers
+from .._gen.bounds import RPC_BUDGET_MS_MAX, RPC_RESPONSE_BODY_MAX
 from .._gen.errors import REFUSALS
 from .._gen.names import OperationName
 from .._gen.rpc import RPC_CALL, RPC_CANCEL, RPC_RESPONSE, RpcCancel, RpcFile, RpcInvoke, RpcNoteDone, RpcResponse
@@ -34,10 +36,12 @@ class RpcRequest:
     def __init__(self, invocation: Invocation, invoke: RpcInvoke) -> None:
         self.route: str = invoke.route
         self.body: bytes = invoke.body
-        self.budget: Seconds | None = None if invoke.ext is None else max(invoke.ext.budget, 1) / 1000
+        self.budget: Seconds | None = budget_of(invoke)
         """Time that was left when the broker passed the call on. None: the caller has set no limit."""
         self.attachment: Attachment | None = payloads_of(invoke.files).attachment
         """The caller's upload. Read it once with `Client.download`."""
+        self.headers: Mapping[str, str] = decode_headers(invoke.headers)
+        """The headers that the call was made with."""
         self._invocation = invocation
 
     async def send(self, body: bytes | bytearray | memoryview | str) -> None:
@@ -66,6 +70,13 @@ class RpcRequest:
             if self._invocation.cancelled:
                 raise asyncio.CancelledError from None
             raise named(operation, self.route, error) from error.__cause__
+
+
+def budget_of(invoke: RpcInvoke) -> Seconds | None:
+    """Returns a call's budget. Headers follow it on the wire, and the largest one then stands for none (P-28)."""
+    if invoke.ext is None or (invoke.headers is not None and invoke.ext.budget == RPC_BUDGET_MS_MAX):
+        return None
+    return max(invoke.ext.budget, 1) / 1000
 
 
 RpcHandler: TypeAlias = Callable[[RpcRequest], Awaitable[bytes | bytearray | memoryview | str | None]]
@@ -108,10 +119,19 @@ class Invocation:
             return b""
         if (file := payloads_of(invoke.files).body) is not None:
             invoke.body = await fetch_body(self._session.engine, invoke.route, file, pipe=True)
-        running = handler(RpcRequest(self, invoke))
-        if not isawaitable(running):
-            raise not_async(handler)
-        result = await running
+        request, extract = RpcRequest(self, invoke), self._session.engine.extract
+        done = None if extract is None else call_hook(extract, request.headers)
+        try:
+            running = handler(request)
+            if not isawaitable(running):
+                raise not_async(handler)
+            result = await running
+        except BaseException as error:
+            if done is not None:
+                call_hook(done, error)
+            raise
+        if done is not None:
+            call_hook(done, None)
         body = b"" if result is None else self.body_of(result)
         if len(body) <= RPC_RESPONSE_BODY_MAX or self.cancelled:
             return body

@@ -4,51 +4,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
-from typing import Any, Final
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Final
 
 from .._base.clock import Seconds
-from .._base.failures import invalid, own_refusal
+from .._base.failures import naming
+from .._base.opening import Opening
 from .._core.engine import Engine
-from .._core.options import check_number, check_type, size_of
-from .._core.session import check, encode
-from .._core.window import Data, bytes_of
-from .._durable.transaction import Transaction
-from .._durable.writing import write
+from .._core.method import Instant, encode_items
+from .._core.session import check
+from .._durable.records import StreamEntry
+from .._durable.writing import resend_idempotent
 from .._gen import stream as wire
-from .._gen.bounds import RECORD_VALUE_MAX, STREAM_APPEND_RECORDS_MAX, STREAM_RECORD_BYTES_MAX
-from .._gen.stream_methods import StreamMethods
+from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
+from .._gen.queue import QUEUE_ENQUEUE
+from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart, StreamMethods
+from .._queue.client import QueueClient, consumer_terms
+from .._queue.consumer import QueueConsumer, QueueHandler
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Item, RequestDraft, may_need_files, payloads_of, upload_large_bodies
+from .._transfer.bodies import payloads_of
+from .append import append
 from .reader import Reading, StreamReader, StreamRecord, last_record, with_payloads
-
-APPEND: Final = replace(wire.STREAM_APPEND_BATCH, name=wire.STREAM_APPEND.name)
-"""APPEND_BATCH under the name by which errors and hooks know it."""
-
-# What APPEND_BATCH adds to its route and to the contents of each record, what an expected offset, the list `files` and
-# each of its entries add, and what a transport message adds to a request.
-BATCH_BYTES: Final = 14
-RECORD_BYTES: Final = 12
-OFFSET_BYTES: Final = 8
-FILES_BYTES: Final = 5
-FILE_BYTES: Final = 29
-FRAME_BYTES: Final = 16
 
 # Both are about one log. The wire would also take a pattern, and answer nothing.
 LAST: Final = replace(wire.STREAM_LAST, check=wire.STREAM_BEGIN.check)
 INFO: Final = replace(wire.STREAM_GET_METADATA, check=wire.STREAM_BEGIN.check)
-
-
-@dataclass(frozen=True, slots=True)
-class StreamEntry:
-    """A record that is to be appended. A text is stored as UTF-8."""
-
-    body: Data
-    metadata: Data = b""
-    type: str = ""
-    """What the filter of a read looks at. It is not returned with the record."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -67,106 +50,6 @@ class StreamInfo:
     max_batch_records: int = 0
     """Of one append."""
     max_batch_bytes: int = 0
-
-
-def new_record(entry: StreamEntry) -> wire.StreamNewRecord:
-    check_type("entry", entry, StreamEntry)
-    check_type("type", entry.type or "", str)
-    metadata = bytes_of(entry.metadata, "metadata")
-    return wire.StreamNewRecord(body=bytes_of(entry.body), metadata=metadata, discriminator=entry.type or "")
-
-
-def record_item(route: str, body: bytes, metadata: bytes, attachment: Attachment | None) -> Item:
-    return Item(route, body, STREAM_RECORD_BYTES_MAX - size_of(route) - len(metadata), attachment)
-
-
-def draft_of(
-    batch: wire.StreamAppendBatchRequest, attachment: Attachment | None
-) -> RequestDraft[wire.StreamAppendBatchRequest]:
-    def build(bodies: list[bytes], files: Any) -> wire.StreamAppendBatchRequest:
-        records = tuple(replace(record, body=body) for record, body in zip(batch.records, bodies, strict=True))
-        return replace(batch, records=records, files=files)
-
-    def check_records(built: wire.StreamAppendBatchRequest) -> None:
-        for index in range(len(built.records)):
-            encode(wire.STREAM_APPEND, append_of(built, index, 0, 0))
-
-    check(APPEND, batch.route)
-    items = [record_item(batch.route, record.body, record.metadata, attachment) for record in batch.records]
-    return RequestDraft(items=items, file=wire.StreamFile, build=build, check=check_records, separate=True)
-
-
-def append_of(batch: wire.StreamAppendBatchRequest, index: int, session: int, first: int) -> wire.StreamAppendRequest:
-    """Returns the APPEND of one record of a batch."""
-    record = batch.records[index]
-    return wire.StreamAppendRequest(
-        append_session=session,
-        expected_offset=first + index,
-        body=record.body,
-        metadata=record.metadata or None,
-        discriminator=record.discriminator or None,
-        files=tuple(replace(file, index=0) for file in batch.files or () if file.index == index) or None,
-    )
-
-
-def fits_one_request(engine: Engine, batch: wire.StreamAppendBatchRequest) -> bool:
-    records = batch.records
-    size = BATCH_BYTES + size_of(batch.route) + (0 if batch.expected_offset is None else OFFSET_BYTES)
-    size += sum(RECORD_BYTES + len(one.body) + len(one.metadata) + size_of(one.discriminator) for one in records)
-    size += 0 if batch.files is None else FILES_BYTES + len(batch.files) * FILE_BYTES
-    most = RECORD_VALUE_MAX if engine.latest is None else min(RECORD_VALUE_MAX, engine.latest.frame_max - FRAME_BYTES)
-    return size <= most and len(records) <= STREAM_APPEND_RECORDS_MAX
-
-
-async def append(
-    engine: Engine,
-    route: str,
-    entries: Sequence[StreamEntry],
-    buffered: bool,
-    expected: int | None = None,
-    attachment: Attachment | None = None,
-) -> int:
-    """Stores records in one commit, and returns the offset of the first (S-60)."""
-
-    def request_for(wait: int) -> wire.StreamAppendBatchRequest:
-        batch.wait = wait
-        return batch
-
-    with engine.operating(APPEND, route):
-        batch = wire.StreamAppendBatchRequest(
-            route=route, records=tuple(map(new_record, entries)), expected_offset=expected, sync=not buffered, wait=0
-        )
-        if expected is not None:
-            check_number("offset", expected, 0, None)
-        if attachment is not None and len(entries) != 1:
-            raise invalid(f"an append with an attachment needs exactly one entry, not {len(entries)}")
-        if any(may_need_files(record.body, attachment) for record in batch.records):
-            batch = await upload_large_bodies(engine, draft_of(batch, attachment))
-        if fits_one_request(engine, batch):
-            return (await write(engine, APPEND, request_for)).first_offset
-        transaction = Transaction(engine, APPEND, route)
-        try:
-            return await append_in_session(transaction, batch)
-        finally:
-            transaction.end()
-
-
-async def append_in_session(transaction: Transaction, batch: wire.StreamAppendBatchRequest) -> int:
-    """Stores records that are too many or too large for one request."""
-    begun = await transaction.begin(
-        wire.STREAM_BEGIN_WAIT,
-        lambda wait: wire.StreamBeginWaitRequest(route=transaction.route, wait=wait),
-        wire.STREAM_ROLLBACK,
-        lambda begun: wire.StreamRollbackRequest(append_session=begun.append_session),
-    )
-    first, expected = begun.next_offset, batch.expected_offset
-    if expected is not None and expected != first:
-        raise own_refusal("stream.concurrency_conflict", f"the next offset is {first}, not {expected}")
-    for index in range(len(batch.records)):
-        await transaction.write(wire.STREAM_APPEND, append_of(batch, index, begun.append_session, first))
-    commit = wire.StreamCommitRequest(append_session=begun.append_session, sync=batch.sync)
-    await transaction.commit(wire.STREAM_COMMIT, commit)
-    return first
 
 
 class StreamWriter:
@@ -292,13 +175,68 @@ class StreamClient(StreamMethods):
         )
         return StreamReader(self._engine, reading, from_)
 
+    def consume(
+        self,
+        selector: str,
+        queue: str,
+        handler: QueueHandler,
+        *,
+        order: StreamConsumerOrder | None = None,
+        start: StreamConsumerStart | None = None,
+        since: Instant | None = None,
+        types: Iterable[str] = (),
+        except_types: Iterable[str] = (),
+        type_prefix: str = "",
+        window: int = 0,
+        concurrency: int = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        timeout: Seconds | timedelta | None = None,
+    ) -> Opening[QueueConsumer]:
+        """Handles each record of the logs that match a selector as a job of a queue, which replicas can share.
+
+        It creates the queue's stream consumer unless that exists, and starts `QueueClient.consume` with attachments.
+        Closing the result leaves the stream consumer and its position in the broker. For other options, call
+        `create_consumer` and `QueueClient.consume` yourself.
+
+        A message has its record's body, attachment and headers. The broker adds the headers `fitz-stream` (the route),
+        `fitz-offset`, `fitz-time` and, if the record has them, `fitz-type` and `fitz-metadata` (base64). Metadata above
+        2 KiB is replaced by `fitz-metadata-size`.
+
+        order, start, since, types, except_types, type_prefix, window: As for `create_consumer`. By default it begins at
+        the oldest record, and the jobs of each log run one at a time, in order.
+        concurrency, reservation, timeout: As for `QueueClient.consume`.
+        """
+
+        async def begin() -> QueueConsumer:
+            with naming(wire.STREAM_CREATE_CONSUMER, selector):
+                check(QUEUE_ENQUEUE, queue)
+                consumer_terms(queue, handler, concurrency, reservation, timeout)
+                create = partial(
+                    self.create_consumer,
+                    queue,
+                    selector,
+                    order=order,
+                    start=start,
+                    since=since,
+                    types=tuple(encode_items("types", types)),
+                    except_types=tuple(encode_items("except_types", except_types)),
+                    type_prefix=type_prefix,
+                    window=window,
+                )
+                await resend_idempotent(self._engine, create)
+            return await QueueClient(self._engine).consume(
+                queue, handler, concurrency=concurrency, reservation=reservation, timeout=timeout, attachments=True
+            )
+
+        return Opening(begin())
+
     async def last(self, route: str) -> StreamRecord | None:
         """Returns the latest record of a log, None when it has none."""
         with self._engine.operating(LAST, route):
             reply = await self._engine.exchange(LAST, wire.StreamLastRequest(route=route))
             if reply.entry is None:
                 return None
-            return await with_payloads(self._engine, last_record(route, reply.entry), payloads_of(reply.files))
+            return await with_payloads(self._engine, last_record(route, reply.entry, reply), payloads_of(reply.files))
 
     async def info(self, route: str) -> StreamInfo:
         """Describes a log."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from enum import IntEnum
@@ -18,6 +18,7 @@ from .._core.engine import Engine
 from .._core.method import EPOCH, SECOND_MS, encode_instant
 from .._core.options import check_number
 from .._core.session import encode
+from .._durable.headers import decode_headers
 from .._gen import stream as wire
 from .._gen.bounds import STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX
 from .._transfer.attachment import Attachment
@@ -53,6 +54,10 @@ class StreamRecord:
     """Wall clock of the broker at the commit."""
     attachment: Attachment | None = None
     """The payload that was appended with the record."""
+    type: str = ""
+    """The type that it was appended with. It is empty if the broker lacks the capability stream_control."""
+    headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
+    """The headers that it was appended with."""
 
 
 class Axis(IntEnum):
@@ -90,10 +95,12 @@ def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis) -> StreamRecord
         body=fetched.body,
         metadata=fetched.metadata,
         created_at=creation_time(fetched.created_at),
+        type=fetched.discriminator or "",
+        headers=decode_headers(fetched.headers),
     )
 
 
-def last_record(route: str, entry: wire.StreamEntry) -> StreamRecord:
+def last_record(route: str, entry: wire.StreamEntry, reply: wire.StreamLastReply) -> StreamRecord:
     """Returns the record of a LAST reply."""
     fetched = wire.StreamFetchedRecord(
         concrete_route=route,
@@ -103,6 +110,8 @@ def last_record(route: str, entry: wire.StreamEntry) -> StreamRecord:
         created_at=entry.created_at,
         body=entry.body,
         metadata=entry.metadata or b"",
+        discriminator=reply.discriminator,
+        headers=reply.headers,
     )
     return stream_record(fetched, Axis.RESOURCE)
 

@@ -10,7 +10,7 @@ from .._gen import blocking as _blocking
 from .._gen.blocking import *  # noqa: F403
 from ._client import Client, connect
 from ._items import Items
-from ._kv import KvClient, KvTransaction
+from ._kv import HeldKey, KvClient, KvTransaction
 from ._lease import Lease, LeaseClient, Pager, Subscription
 from ._notice import NoticeClient, NoticeSubscription
 from ._observer import InventoryObserver
@@ -22,6 +22,7 @@ from ._stream import StreamClient, StreamReader, StreamWriter
 
 __all__ = [
     "Client",
+    "HeldKey",
     "InventoryObserver",
     "Items",
     "KvClient",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import timedelta
-from typing import Self, Unpack
+from typing import Unpack
 
 import fitzwire
 
@@ -11,26 +11,21 @@ from .._base.clock import Seconds
 from .._base.error import LeaseLost
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease_blocking import BlockingLeaseMethods
-from .._gen.names import LeaseState
 from .._lease.list import Cursor, LeaseChange, LeaseEntry, Page
 from .._lease.observer import ObserveOptions
-from ._connection import Connection, Handle
+from ._connection import Connection
 from ._items import Items
 from ._loop import Background
 from ._observer import InventoryObserver
+from ._tenure import TenureHandle
 
 
-class Lease(Handle[fitzwire.Lease]):
+class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
     """A held lease, which is renewed in the background until it is released or lost.
 
     A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the lease is
     lost, and LeaseLost is raised at its end. Check `state` between steps, and pass on the fencing token.
     """
-
-    @property
-    def route(self) -> str:
-        """What is held."""
-        return self._inner.route
 
     @property
     def owner_id(self) -> str:
@@ -47,42 +42,9 @@ class Lease(Handle[fitzwire.Lease]):
         """Identity of the broker process that granted the lease."""
         return self._inner.broker_lifetime
 
-    @property
-    def state(self) -> LeaseState:
-        """Whether the lease is held, released or lost."""
-        return self._loop.get(lambda: self._inner.state)
-
-    @property
-    def remaining(self) -> Seconds:
-        """Time until the lease is lost unless it is renewed."""
-        return self._loop.get(lambda: self._inner.remaining)
-
-    @property
-    def lost(self) -> LeaseLost | None:
-        """How the lease was lost, or None if it was not."""
-        return self._loop.get(lambda: self._inner.lost)
-
-    def wait_lost(self, timeout: Seconds | timedelta | None = None) -> LeaseLost | None:
-        """Waits until the lease is lost, or returns None once it is released. Raises TimeoutError after the timeout."""
-        return self._loop.wait(self._inner.wait_lost, timeout)
-
     def extend(self, ttl: Seconds | timedelta) -> None:
         """Replaces the ttl, from now on and for later renewals. It may shorten the lease."""
         self._loop.run(lambda: self._inner.extend(ttl))
-
-    def release(self) -> None:
-        """Ends the lease and waits for the broker's reply. It does nothing if the lease has ended."""
-        self._loop.end(self._inner.release)
-
-    def __enter__(self) -> Self:
-        self._loop.run(self._inner.__aenter__, undo=fitzwire.Lease.release)
-        return self
-
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
-        self._loop.end(lambda: self._inner.__aexit__(kind, error, trace))
-
-    def __repr__(self) -> str:
-        return repr(self._inner)
 
 
 class Pager:

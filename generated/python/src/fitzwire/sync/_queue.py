@@ -159,15 +159,7 @@ class QueueClient(BlockingQueueMethods):
         The reservation of a message is extended while its handler runs. A message can be delivered more than once.
         At the timeout, `message.cancelled` is set. `fitzwire.QueueClient.consume` describes the options.
         """
-        check_handler(handler)
-
-        async def deliver(inner: fitzwire.QueueMessage) -> None:
-            message = QueueMessage(inner)
-            cancelled = cast(Cancellation, message.cancelled)
-            await handle(lambda: handler(message), cancelled)
-            if not cancelled.seen:
-                trust_return(inner)
-
+        deliver = threaded(handler)
         consumer = self._connection.run(
             lambda client: client.queue.consume(
                 selector,
@@ -200,6 +192,20 @@ class QueueClient(BlockingQueueMethods):
     def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with route and backlog whenever a message becomes ready in a matching queue."""
         return NoticeSubscription(self._connection.run(lambda client: client.queue.subscribe(pattern, buffer=buffer)))
+
+
+def threaded(handler: QueueHandler) -> fitzwire.QueueHandler:
+    """Checks a blocking handler, and returns an async one that runs it in a thread."""
+    check_handler(handler)
+
+    async def deliver(inner: fitzwire.QueueMessage) -> None:
+        message = QueueMessage(inner)
+        cancelled = cast(Cancellation, message.cancelled)
+        await handle(lambda: handler(message), cancelled)
+        if not cancelled.seen:
+            trust_return(inner)
+
+    return deliver
 
 
 async def requeue(messages: list[fitzwire.QueueMessage]) -> None:

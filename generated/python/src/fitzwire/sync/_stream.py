@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from datetime import datetime
+from collections.abc import Iterable, Sequence
+from datetime import datetime, timedelta
 
 import fitzwire
 
+from .._base.clock import Seconds
+from .._core.method import Instant
+from .._durable.records import StreamEntry
+from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
 from .._gen.stream_blocking import BlockingStreamMethods
-from .._stream.client import StreamEntry, StreamInfo
+from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart
+from .._stream.client import StreamInfo
 from .._stream.reader import Reading, StreamRecord
 from .._transfer.attachment import Attachment
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background
+from ._queue import QueueConsumer, QueueHandler, threaded
 
 
 class StreamWriter(Handle[fitzwire.StreamWriter]):
@@ -132,6 +138,48 @@ class StreamClient(BlockingStreamMethods):
             follow=True,
         )
         return StreamReader(self._connection, reading)
+
+    def consume(
+        self,
+        selector: str,
+        queue: str,
+        handler: QueueHandler,
+        *,
+        order: StreamConsumerOrder | None = None,
+        start: StreamConsumerStart | None = None,
+        since: Instant | None = None,
+        types: Iterable[str] = (),
+        except_types: Iterable[str] = (),
+        type_prefix: str = "",
+        window: int = 0,
+        concurrency: int = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        timeout: Seconds | timedelta | None = None,
+    ) -> QueueConsumer:
+        """Handles each record of the matching logs as a job of a queue, in up to concurrency threads.
+
+        `fitzwire.StreamClient.consume` describes the options and the headers of a message.
+        """
+        deliver, types, except_types = threaded(handler), self._evaluated(types), self._evaluated(except_types)
+        consumer = self._connection.run(
+            lambda client: client.stream.consume(
+                selector,
+                queue,
+                deliver,
+                order=order,
+                start=start,
+                since=since,
+                types=types,
+                except_types=except_types,
+                type_prefix=type_prefix,
+                window=window,
+                concurrency=concurrency,
+                reservation=reservation,
+                timeout=timeout,
+            ),
+            undo=fitzwire.QueueConsumer.aclose,
+        )
+        return QueueConsumer(consumer)
 
     def last(self, route: str) -> StreamRecord | None:
         """Returns the latest record of a log, or None if it has none."""

@@ -17,8 +17,10 @@ from .._core.engine import Engine
 from .._core.options import check_number, check_type
 from .._core.session import Session, check, encode
 from .._core.window import Data, bytes_of
+from .._durable.headers import merged
 from .._durable.levels import Writes
 from .._durable.propagation import traced
+from .._durable.records import APPEND, StreamEntry, new_record, record_item
 from .._durable.sending import message_item
 from .._durable.writing import resending
 from .._gen import commit as wire
@@ -29,7 +31,6 @@ from .._gen.queue import QUEUE_ENQUEUE
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
 from .._gen.session import Capability
 from .._kv.entry import check_sizes, condition, ttl_ms, value_item
-from .._stream.client import APPEND, StreamEntry, new_record, record_item
 from .._transfer.attachment import Attachment, check_attachment
 from .._transfer.bodies import SMALL_BODY, Item, RequestDraft, may_need_files, upload_large_bodies
 from .._transfer.packing import may_pack, pack
@@ -38,6 +39,10 @@ COMMIT: Final = replace(wire.COMMIT_APPLY, name="commit")
 """The request under the name by which errors and hooks know it."""
 
 LIFETIME: Final = re.compile("[0-9a-fA-F]{32}")
+
+SIGN_BIT: Final = 1 << 63
+
+WITHOUT_BODY: Final = (wire.CommitPartRemove, wire.CommitPartCheck, wire.CommitPartIncrement)
 
 
 class Grant(Protocol):
@@ -78,7 +83,7 @@ class Draft:
             case wire.CommitPartPut() | wire.CommitPartInsert():
                 return value_item(part.route, part.key, part.value, self.attachment)
             case wire.CommitPartAppend():
-                return record_item(part.route, part.body, part.metadata, self.attachment)
+                return record_item(part.route, part, self.attachment)
             case _:
                 return message_item(part.route, self.body, self.attachment)
 
@@ -138,6 +143,16 @@ class Commit:
                 wire.CommitPartCheck(route=route, key=key, version=check_number("version", version, 0, None))
             )
 
+    def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta | None = None) -> Self:
+        """Adds a number to a key like `KvClient.increment`. The result is the new value, which may be negative.
+
+        ttl: How long the key lives if this part creates it, rounded up to milliseconds.
+        """
+        with self._adding(route):
+            key, _ = checked_pair(route, key, b"")
+            check_number("amount", amount, -SIGN_BIT, SIGN_BIT - 1)
+            return self._add(wire.CommitPartIncrement(route=route, key=key, amount=amount, ttl=ttl_ms(ttl)))
+
     def append(self, route: str, entry: StreamEntry, *, expected_offset: int | None = None) -> Self:
         """Appends a record. The result is its offset, which must be expected_offset unless that is None."""
         with self._adding(route):
@@ -149,6 +164,7 @@ class Commit:
                 metadata=record.metadata,
                 discriminator=record.discriminator,
                 expected_offset=condition("expected_offset", expected_offset),
+                headers=merged(wire.CommitHeader, None, record.headers or ()) or None,
             )
             return self._add(part)
 
@@ -167,7 +183,7 @@ class Commit:
         """Gives a payload from `Client.upload` to the part that was added last: a put, insert, append or send."""
         last = self._parts[-1] if self._parts else None
         try:
-            if last is None or last.attachment or isinstance(last.part, wire.CommitPartRemove | wire.CommitPartCheck):
+            if last is None or last.attachment or isinstance(last.part, WITHOUT_BODY):
                 raise invalid("attach must follow a put, insert, append or send that has no attachment")
             self._parts[-1] = Draft(last.part, check_attachment(attachment))
         except FitzError as error:
@@ -259,6 +275,11 @@ def without_token(part: wire.CommitPart) -> wire.CommitPart:
     return replace(part, token=None) if isinstance(part, wire.CommitPartComplete) else part
 
 
+def result_of(part: wire.CommitPart, result: int) -> int:
+    """Returns the result of a part. An increment's is in two's complement on the wire."""
+    return result - 2 * SIGN_BIT if result >= SIGN_BIT and isinstance(part, wire.CommitPartIncrement) else result
+
+
 async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFence | None) -> list[int]:
     """Sends one COMMIT. Returns the results of its parts, or raises the error of the rejected one."""
     parts = tuple(draft.part for draft in drafts)
@@ -269,7 +290,7 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
             engine.state(Writes).count += 1
-            return list(verdict.results)
+            return list(map(result_of, parts, verdict.results))
         if isinstance(verdict, wire.CommitVerdictRejected) and verdict.part < len(parts):
             error = refused(COMMIT.name, COMMIT.domain, Refusal(verdict.code, verdict.message))
             raise about_part(error, verdict.part, parts[verdict.part].route)

@@ -1,4 +1,4 @@
-"""Adds the headers of the `inject` hook, such as trace context, to the queue messages of a request."""
+"""Adds the headers of the `inject` hook, such as trace context, to the messages and records of a request."""
 
 from __future__ import annotations
 
@@ -9,17 +9,26 @@ from typing import Any, TypeVar
 from .._base.error import FitzError
 from .._core.engine import Engine, call_hook
 from .._core.method import encode_pairs
-from .._gen.commit import CommitApplyRequest, CommitHeader, CommitPartSend
+from .._gen.bounds import ATTACHMENT_LIST_BYTES, STREAM_HEADERS_BYTES_MAX, STREAM_HEADERS_MAX
+from .._gen.commit import CommitApplyRequest, CommitHeader, CommitPart, CommitPartAppend, CommitPartSend
 from .._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader
+from .._gen.session import Capability
+from .._gen.stream import StreamAppendBatchRequest, StreamHeader
+from .._transfer.bodies import SMALL_BODY
+from .headers import merged, within
+from .records import record_item
 
 T = TypeVar("T")
 Q = TypeVar("Q")
 
 
-def sends_messages(request: object) -> bool:
-    """Whether a request stores queue messages."""
+def takes_headers(request: object, records: bool) -> bool:
+    """Whether a request stores queue messages, or stream records if the broker takes headers for them."""
     if isinstance(request, CommitApplyRequest):
-        return any(isinstance(part, CommitPartSend) for part in request.parts)
+        kinds = (CommitPartSend, CommitPartAppend) if records else CommitPartSend
+        return any(isinstance(part, kinds) for part in request.parts)
+    if isinstance(request, StreamAppendBatchRequest):
+        return records
     return isinstance(request, QueueEnqueueRequest | QueueEnqueueBatchRequest)
 
 
@@ -32,25 +41,43 @@ def injected(inject: Callable[[dict[str, str]], None]) -> list[QueueHeader]:
     return [QueueHeader(key=key, value=value) for key, value in encode_pairs("headers", headers)]
 
 
-def with_headers(request: Any, added: list[QueueHeader]) -> Any:
-    """Returns a copy of a request, or of one entry, in which every message has the headers that it lacked."""
+def with_headers(request: Any, added: list[QueueHeader], records: bool = False) -> Any:
+    """Returns a copy of a request, or of one entry, in which every message has the headers that it lacked.
+
+    records says whether the appends of a commit get them too.
+    """
+
+    def extended(part: CommitPart) -> CommitPart:
+        if isinstance(part, CommitPartAppend) and records:
+            return record_with_headers(part.route, part, added)
+        return with_headers(part, added) if isinstance(part, CommitPartSend) else part
+
     if isinstance(request, QueueEnqueueBatchRequest):
         return replace(request, entries=tuple(with_headers(entry, added) for entry in request.entries))
+    if isinstance(request, StreamAppendBatchRequest):
+        route = request.route
+        return replace(request, records=tuple(record_with_headers(route, one, added) for one in request.records))
     if isinstance(request, CommitApplyRequest):
-        parts = (with_headers(part, added) if isinstance(part, CommitPartSend) else part for part in request.parts)
-        return replace(request, parts=tuple(parts))
-    kind = CommitHeader if isinstance(request, CommitPartSend) else QueueHeader
-    own: tuple[QueueHeader | CommitHeader, ...] = request.headers or ()
-    names = {header.key for header in own}
-    lacking = (kind(key=header.key, value=header.value) for header in added if header.key not in names)
-    return replace(request, headers=(*own, *lacking))
+        return replace(request, parts=tuple(map(extended, request.parts)))
+    kind: Any = CommitHeader if isinstance(request, CommitPartSend) else QueueHeader
+    return replace(request, headers=merged(kind, request.headers, added))
+
+
+def record_with_headers(route: str, record: Any, added: list[QueueHeader]) -> Any:
+    """Returns a record with the headers that it lacked, or unchanged if they would exceed a limit (S-66)."""
+    kind: Any = CommitHeader if isinstance(record, CommitPartAppend) else StreamHeader
+    extended = replace(record, headers=merged(kind, record.headers, added))
+    inline = 0 if len(record.body) > SMALL_BODY else len(record.body)  # a larger body can travel as a file
+    fits = inline + ATTACHMENT_LIST_BYTES <= record_item(route, extended, None).inline_max
+    return extended if fits and within(extended.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX) else record
 
 
 async def traced(engine: Engine, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:
-    """Sends a request with the headers of the `inject` hook in its messages, or without them if they do not fit."""
-    if engine.inject is not None and sends_messages(request) and (added := call_hook(injected, engine.inject)):
+    """Sends a request with the headers of the `inject` hook in its items, or without them if they do not fit."""
+    records = engine.offers(Capability.STREAM_CONTROL)
+    if engine.inject is not None and takes_headers(request, records) and (added := call_hook(injected, engine.inject)):
         try:
-            return await send(with_headers(request, added))
+            return await send(with_headers(request, added, records))
         except FitzError as error:
             # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
             if error.code not in ("config.invalid", "conn.unsupported") or error.outcome != "rejected":

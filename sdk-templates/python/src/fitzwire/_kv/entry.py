@@ -17,7 +17,7 @@ from .._durable.writing import write
 from .._gen import kv as wire
 from .._gen.bounds import KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Item, RequestDraft, body_of, may_need_files, payloads_of, upload_large_bodies
+from .._transfer.bodies import Item, Payloads, RequestDraft, body_of, may_need_files, payloads_of, upload_large_bodies
 
 Q = TypeVar("Q", bound=wire.KvWriteRequest | wire.KvPutRequest | wire.KvInsertRequest)
 
@@ -88,10 +88,15 @@ async def read_key(engine: Engine, route: str, key: Data) -> KvEntry | None:
         reply = await engine.exchange(GET, wire.KvReadRequest(route=route, key=bytes_of(key, "key")))
         if reply.row is None:
             return None
-        payloads = payloads_of(reply.files)
-        value = await body_of(engine, route, reply.row.value, payloads)
-    expires_at = decode_instant(reply.expires_at) if reply.expires_at else None
-    return KvEntry(value=value, version=reply.row.version, expires_at=expires_at, attachment=payloads.attachment)
+        found = wire.KvFoundEntry(version=reply.row.version, value=reply.row.value, expires_at=reply.expires_at or 0)
+        return await entry_of(engine, route, found, payloads_of(reply.files))
+
+
+async def entry_of(engine: Engine, route: str, found: wire.KvFoundEntry, payloads: Payloads) -> KvEntry:
+    """Returns a present key's entry, after fetching its value if that is large."""
+    value = await body_of(engine, route, found.value, payloads)
+    expires_at = decode_instant(found.expires_at) if found.expires_at else None
+    return KvEntry(value=value, version=found.version, expires_at=expires_at, attachment=payloads.attachment)
 
 
 async def write_key(

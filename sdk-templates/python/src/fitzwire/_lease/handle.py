@@ -1,33 +1,25 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from datetime import timedelta
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import TYPE_CHECKING
 
-from .._base.clock import Scope, Seconds, first
-from .._base.error import FitzError, LeaseLost, changed
-from .._base.expiry import expiry, margin
-from .._base.failures import code_of, failure, is_unsent
+from .._base.clock import Seconds, first
+from .._base.error import FitzError, LeaseLost
+from .._base.failures import code_of, is_unsent
 from .._base.telemetry import FitzEvent
 from .._core.options import check_ttl
 from .._core.service import Service
-from .._gen.defaults import (
-    RELEASE_TIMEOUT,
-    RENEW_FRACTION,
-    RENEW_JITTER,
-    RETRY_BACKOFF,
-)
+from .._core.tenure import OnLost, Tenure, TenureHandle, Wording
+from .._gen.defaults import RELEASE_TIMEOUT
 from .._gen.errors import CONDITIONS
 from .._gen.lease import LEASE_RELEASE, LEASE_RENEW, LeaseReleaseRequest, LeaseRenewRequest
-from .._gen.names import LeaseLostReason, LeaseState
+from .._gen.names import LeaseLostReason
 from .keys import Keys, LeaseKey
 
 if TYPE_CHECKING:
     from .._core.engine import Engine
     from .._core.session import Session
-
-OnLost: TypeAlias = Literal["cancel", "signal"]
 
 
 async def renew(session: Session, key: LeaseKey, token: int, ttl: int) -> int:
@@ -97,144 +89,55 @@ class Leases(Service):
             await first(clock, max(min(timeout, left), 0), released, session.ended)
 
 
-class Held:
+class Held(Tenure[LeaseLost]):
     """A lease without its handle."""
+
+    wording = Wording(
+        noun="lease",
+        renewed="fitz.lease.renewed",
+        renew_failed="fitz.lease.renew_failed",
+        lost="fitz.lease.lost",
+        leaked="fitz.lease.leaked",
+    )
 
     def __init__(self, session: Session, key: LeaseKey, ttl: int, auto_renew: bool, token: int, sent: Seconds) -> None:
         self.session = session
         self.key = key
         self.token: int = token
-        self.state: LeaseState = "held"
-        self.lost: LeaseLost | None = None
-        self.deadline: Seconds = 0
-        self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when the lease has ended."""
-        self.unseen: bool = False
-        """The program has no reference to the handle any more."""
-        self._auto_renew = auto_renew
-        self._ttl = ttl
-        self._failures = 0  # of renewals in a row
-        self._turn = asyncio.Lock()  # one RENEW at a time: the deadline of the broker is that of the last one
-        self._stop_expiry: Callable[[], None] = lambda: None
-        self._stop_renewal: Callable[[], None] = lambda: None
         self._leases = session.engine.state(Leases)
         self._leases.held.add(self)
-        self._renewed(sent, ttl)
-
-    def _renewed(self, sent: Seconds, ttl: int) -> None:
-        """Sets the times after a request of that instant has succeeded."""
-        self._ttl = ttl
-        self._failures = 0
-        self._expire_at(expiry(sent, ttl))
-        self._renew_at(sent + self.session.engine.spread(ttl / RENEW_FRACTION, RENEW_JITTER))  # L-96
-
-    def _expire_at(self, deadline: Seconds) -> None:
-        self.deadline = deadline
-        self._stop_expiry()
-        self._stop_expiry = self._at(deadline, self.look)
-
-    def _renew_at(self, instant: Seconds) -> None:
-        self._stop_renewal()
-        if self._auto_renew:
-            self._stop_renewal = self._at(instant, self._renew_again)
-
-    def _renew_again(self) -> None:
-        if self.unseen:  # it is renewed without end
-            self.unseen = False
-            self.session.engine.event(FitzEvent(name="fitz.lease.leaked", route=self.key.route))
-        self.session.engine.spawn(self.renew())  # a failure is tried again
-
-    def _at(self, instant: Seconds, fn: Callable[[], None]) -> Callable[[], None]:
-        clock = self.session.engine.clock
-        return clock.call_later(max(instant - clock.now(), 0), fn)
+        super().__init__(session.engine, key.route, ttl, auto_renew, sent)
 
     def look(self) -> None:
-        """Ends a lease that is over although no timer has come yet (L-104).
-
-        That is so when its deadline has passed, or the broker may have ended the session.
-        """
-        self.session.engine.check_process()
+        """Also ends a lease whose session the broker may have ended (L-104)."""
+        self.engine.check_process()
         self.session.look()
-        if self.session.engine.clock.reached(self.deadline):
-            self.lose("expired")
+        super().look()
 
-    def ending(self) -> FitzError:
-        """Returns what a call fails with because the lease has ended."""
-        return changed(self.lost) if self.lost is not None else failure("handle.stale", "the lease was released")
-
-    async def renew(self, ttl: int | None = None) -> None:
-        """Sends one RENEW and acts on its result.
-
-        A failure does not lose the lease, the deadline does, unless the broker answers that it is gone (L-97).
-        Without a ttl it uses that of the RENEW before it, which may still be under way.
-        """
-        scope = Scope()
-
-        def end(_: object) -> None:
-            scope.end(self.ending())
-
-        self.over.add_done_callback(end)
+    async def _send_renewal(self, ttl: Seconds) -> None:
         try:
-            async with scope, self._turn:
-                await self._renew(ttl or self._ttl)
-        finally:
-            self.over.remove_done_callback(end)
-
-    async def _renew(self, ttl: int) -> None:
-        self.look()  # a timer that comes late sends nothing (L-104)
-        if self.state != "held":
-            raise self.ending()
-        engine = self.session.engine
-        sent = engine.clock.now()
-        before = self.deadline
-        self._expire_at(min(before, expiry(sent, ttl)))  # a shorter ttl counts as soon as it is sent
-        try:
-            token = await renew(self.session, self.key, self.token, ttl)
-        except BaseException as error:
-            reason = lost_by(error)
-            if reason is not None:
+            token = await renew(self.session, self.key, self.token, int(ttl))
+        except FitzError as error:
+            if (reason := lost_by(error)) is not None:
                 self.lose(reason, error)
-            if not self._is_over:
-                if isinstance(error, FitzError) and error.outcome == "rejected":
-                    self._expire_at(before)  # the broker has not changed it
-                self._renew_at(engine.clock.now() + engine.delay(RETRY_BACKOFF, self._failures))
-                self._failures += 1
-                engine.event(FitzEvent(name="fitz.lease.renew_failed", route=self.key.route, error=error))
             raise
-        if not self._is_over:  # a late answer changes nothing
+        if not self._is_over:
             self.token = token
-            self._renewed(sent, ttl)
-            engine.event(FitzEvent(name="fitz.lease.renewed", route=self.key.route))
 
-    @property
-    def _is_over(self) -> bool:
-        return self.state != "held" or self.session.engine.clock.reached(self.deadline)
+    def _expire(self) -> None:
+        self.lose("expired")
 
-    def _end(self, lost: LeaseLost | None) -> bool:
-        """Ends the lease once. False: it had ended. After True the key is still to be left."""
-        if self.state != "held":
-            return False
-        self.state = "released" if lost is None else "lost"
-        self.lost = lost
-        self._stop_expiry()
-        self._stop_renewal()
+    def _forget(self) -> None:
         self._leases.held.discard(self)
-        self.over.set_result(None)
-        if lost is not None:
-            self.session.engine.event(FitzEvent(name="fitz.lease.lost", route=self.key.route, error=lost))
-        return True
 
     def lose(self, reason: LeaseLostReason, cause: BaseException | None = None) -> None:
         """Ends a lease that others may hold from now on."""
-        engine = self.session.engine
         if not self._end(lease_lost(self.key.route, reason, cause)):
             return
         if reason != "expired" or cause is not None:
             self._leases.keys.leave(self.key)
             return
-        # The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The
-        # margin is the program's, to end its work before others begin.
-        engine.later(margin(self._ttl), lambda: engine.spawn(self._free()))
+        self._after_margin(lambda: self.engine.spawn(self._free()))
 
     def release(self, closed: FitzError | None = None) -> asyncio.Task[None] | None:
         """Releases the lease, also because the client is closed. None: it had ended."""
@@ -251,7 +154,7 @@ class Held:
             self._leases.keys.leave(self.key)
 
 
-class Lease:
+class Lease(TenureHandle[LeaseLost]):
     """A lease that is held.
 
     It comes only from an acquire (L-94) and renews itself until it is released or lost. Its members look at the clock
@@ -262,14 +165,8 @@ class Lease:
     """
 
     def __init__(self, held: Held, on_lost: OnLost) -> None:
+        super().__init__(held, on_lost)
         self._held = held
-        self._on_lost: OnLost = on_lost
-        self._scope = Scope()
-
-    @property
-    def route(self) -> str:
-        """What is held."""
-        return self._held.key.route
 
     @property
     def owner_id(self) -> str:
@@ -290,33 +187,6 @@ class Lease:
     def broker_lifetime(self) -> str:
         """Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime."""
         return self._held.session.lifetime
-
-    @property
-    def state(self) -> LeaseState:
-        self._held.look()
-        return self._held.state
-
-    @property
-    def remaining(self) -> Seconds:
-        """Time until the lease is lost unless it is renewed."""
-        self._held.look()
-        return self._held.deadline - self._held.session.engine.clock.now() if self._held.state == "held" else 0.0
-
-    @property
-    def lost(self) -> LeaseLost | None:
-        """How the lease was lost, None when it was not."""
-        self._held.look()
-        return self._held.lost
-
-    async def wait_lost(self) -> LeaseLost | None:
-        """Waits until the lease has ended, and returns how it was lost, None when it was released.
-
-        That is before the broker can give the lease to somebody else because the ttl is over or because it has heard
-        nothing of the session for too long, and never waits for the network (L-95, L-96).
-        """
-        self._held.look()
-        await asyncio.shield(self._held.over)
-        return self._held.lost
 
     async def extend(self, ttl: Seconds | timedelta) -> None:
         """Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease.
@@ -350,33 +220,5 @@ class Lease:
         if releasing is not None:
             await asyncio.shield(releasing)
 
-    async def __aenter__(self) -> Lease:
-        def end(_: object) -> None:
-            if self._held.lost is not None:
-                self._scope.end(self._held.ending())
-
-        self._held.look()
-        if self._held.state != "held":
-            raise self._held.ending()
-        if self._on_lost == "cancel":
-            self._held.over.add_done_callback(end)
-        await self._scope.__aenter__()
-        return self
-
-    async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
-        try:
-            await self._scope.__aexit__(kind, error, trace)
-            if error is None and self.lost is not None:
-                raise self._held.ending()
-        finally:
-            try:
-                await self.release()
-            except FitzError:
-                pass  # it is an event
-
     def __repr__(self) -> str:
         return f"<Lease {self.route!r} of {self.owner_id!r}, {self._held.state}>"
-
-    def __del__(self) -> None:
-        if "_held" in self.__dict__:
-            self._held.unseen = True

@@ -106,13 +106,9 @@ class QueueClient(QueueMethods):
 
         async def start() -> QueueConsumer:
             with naming(RECEIVE, selector):
-                check_async(handler)
-                terms = Terms(
-                    selector=selector,
-                    concurrency=check_number("concurrency", concurrency, 1, QUEUE_BATCH_MAX),
+                terms = replace(
+                    consumer_terms(selector, handler, concurrency, reservation, timeout),
                     prefetch=check_number("prefetch", prefetch, 0, QUEUE_BATCH_MAX),
-                    reservation=check_reservation(reservation),
-                    timeout=check_span("timeout", timeout or 0) or inf,
                     attachments=bool(attachments),
                     complete_on_return=bool(complete_on_return),
                     stop_when_stuck=bool(stop_when_stuck),
@@ -170,6 +166,27 @@ class QueueClient(QueueMethods):
             wait -= part
             if messages or wait == 0:
                 return messages
+
+
+def consumer_terms(
+    selector: str,
+    handler: QueueHandler,
+    concurrency: int,
+    reservation: Seconds | timedelta,
+    timeout: Seconds | timedelta | None,
+) -> Terms:
+    """Checks the handler and the options that consumers of queues and of streams share."""
+    check_async(handler)
+    return Terms(
+        selector=selector,
+        concurrency=check_number("concurrency", concurrency, 1, QUEUE_BATCH_MAX),
+        prefetch=0,
+        reservation=check_reservation(reservation),
+        timeout=check_span("timeout", timeout or 0) or inf,
+        attachments=False,
+        complete_on_return=False,
+        stop_when_stuck=False,
+    )
 
 
 def check_reservation(reservation: Seconds | timedelta) -> int:

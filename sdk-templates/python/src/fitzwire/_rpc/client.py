@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Mapping
 from datetime import timedelta
 from math import inf
 
@@ -29,6 +29,7 @@ class RpcClient(RpcMethods):
         timeout: Seconds | timedelta | None = None,
         upload: Content | None = None,
         download: Writable | None = None,
+        headers: Mapping[str, str] | None = None,
     ) -> bytes:
         """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
 
@@ -39,16 +40,17 @@ class RpcClient(RpcMethods):
         has failed. The `outcome` of its error says whether a worker may have run it. The client resends a call only if
         a draining broker has rejected it.
 
+        headers: Strings that the handler reads from its request: at most 32 (rpc_headers_max), and 8 KiB in all.
         upload: A source as for `Client.upload`, which the handler reads as its request's `attachment` while it is being
         sent. Only a worker with the option attachments gets such a call.
         download: A binary file, blocking or async, that receives what the handler passes to its request's `upload`. It
         is flushed and not closed, and after an error it may hold only a part.
 
-        With either of them there is no default timeout: the call lasts while frames or blocks keep coming.
+        With upload or download there is no default timeout: the call lasts while frames or blocks keep coming.
         """
         default = self._engine.request_timeout if upload is None and download is None else inf
         limit = default if timeout is None else seconds_of(timeout)
-        answer = frames(self._engine, route, body, limit, upload, download, joined=True)
+        answer = frames(self._engine, route, body, limit, upload, download, headers, joined=True)
         return b"".join([frame async for frame in answer])
 
     def stream(
@@ -59,6 +61,7 @@ class RpcClient(RpcMethods):
         timeout: Seconds | timedelta | None = None,
         upload: Content | None = None,
         download: Writable | None = None,
+        headers: Mapping[str, str] | None = None,
     ) -> AsyncGenerator[bytes, None]:
         """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
 
@@ -69,7 +72,7 @@ class RpcClient(RpcMethods):
         a call whose connection is too slow for the frames (P-19).
         """
         limit = inf if timeout is None else seconds_of(timeout)
-        return frames(self._engine, route, body, limit, upload, download, joined=False)
+        return frames(self._engine, route, body, limit, upload, download, headers, joined=False)
 
     def serve(
         self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False

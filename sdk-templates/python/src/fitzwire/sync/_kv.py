@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterable
 from contextlib import AbstractAsyncContextManager, contextmanager
 from datetime import timedelta
 from functools import partial
@@ -9,16 +9,37 @@ from functools import partial
 import fitzwire
 
 from .._base.clock import Seconds
+from .._base.error import FitzError
 from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.kv_blocking import BlockingKvMethods
-from .._kv.client import KvChange, KvPair
 from .._kv.entry import KvEntry
+from .._kv.transaction import KvPair
+from .._kv.watch import KvChange
 from .._transfer.attachment import Attachment
 from ._connection import Handle
 from ._items import Items
 from ._loop import Background
 from ._notice import NoticeSubscription
+from ._tenure import TenureHandle
+
+
+class HeldKey(TenureHandle[fitzwire.HeldKey, FitzError]):
+    """A held key, which is kept alive in the background until it is released or lost.
+
+    A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the key is lost,
+    and `kv.hold_lost` is raised at its end. Check `state` between steps, and fence writes with the version.
+    """
+
+    @property
+    def key(self) -> bytes:
+        """The key that is held."""
+        return self._inner.key
+
+    @property
+    def version(self) -> int:
+        """The key's version, which is the fencing token for `Commit.check`."""
+        return self._inner.version
 
 
 class KvTransaction(Handle[fitzwire.KvTransaction]):
@@ -32,6 +53,10 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
         """Sets the value of a key."""
         self._loop.run(lambda: self._inner.put(key, value))
 
+    def put_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
+        """Sets the value of a key, which expires ttl after the commit."""
+        self._loop.run(lambda: self._inner.put_with_ttl(key, value, ttl))
+
     def put_attachment(self, key: Data, value: Data, attachment: Attachment) -> None:
         """Sets the value of a key, with a payload from `Client.upload`."""
         self._loop.run(lambda: self._inner.put_attachment(key, value, attachment))
@@ -43,6 +68,10 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
     def insert(self, key: Data, value: Data) -> None:
         """Sets the value of an absent key. Otherwise it raises `kv.key_exists`, and the transaction continues."""
         self._loop.run(lambda: self._inner.insert(key, value))
+
+    def insert_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
+        """Is `insert` for a key that expires ttl after the commit."""
+        self._loop.run(lambda: self._inner.insert_with_ttl(key, value, ttl))
 
     def delete(self, key: Data) -> None:
         """Removes a key, if it is present."""
@@ -108,6 +137,11 @@ class KvClient(BlockingKvMethods):
         """Returns the value of a key with its version and expiry, or None if it is absent."""
         return self._connection.run(lambda client: client.kv.get_entry(route, key))
 
+    def get_many(self, route: str, keys: Iterable[Data]) -> list[KvEntry | None]:
+        """Returns the result of `get_entry` for each key, in their order, all as of one moment."""
+        keys = self._evaluated(keys)
+        return self._connection.run(lambda client: client.kv.get_many(route, keys))
+
     def put(
         self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
     ) -> None:
@@ -172,3 +206,16 @@ class KvClient(BlockingKvMethods):
     def watch_prefix(self, route: str, prefix: Data) -> Items[list[KvChange]]:
         """Yields all keys that have a prefix, and after each commit those that changed. It survives reconnects."""
         return self._connection.items(lambda client: client.kv.watch_prefix(route, prefix))
+
+    def hold(
+        self, route: str, key: Data, value: Data, ttl: Seconds | timedelta, *, wait: Seconds | timedelta | None = None
+    ) -> HeldKey:
+        """Waits until a key is absent, inserts it, and keeps it alive. Use the result in a `with`.
+
+        `fitzwire.KvClient.hold` describes the options.
+        """
+        inner = self._connection.run(
+            lambda client: client.kv.hold(route, key, value, ttl, wait=wait, on_lost="signal"),
+            undo=fitzwire.HeldKey.release,
+        )
+        return HeldKey(inner)

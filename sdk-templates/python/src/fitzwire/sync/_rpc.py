@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from datetime import timedelta
 from typing import Self, TypeAlias
 
@@ -28,6 +28,8 @@ class RpcRequest(Handle[fitzwire.RpcRequest]):
         """Time that was left when the broker passed the call on, or None if the caller set no limit."""
         self.attachment: Attachment | None = inner.attachment
         """The caller's upload. Read it once with `Client.download`."""
+        self.headers: Mapping[str, str] = inner.headers
+        """The headers that the call was made with."""
         self.cancelled: threading.Event = threading.Event()
         """Set when the call is cancelled or past its deadline, or the session or the worker has ended."""
 
@@ -81,10 +83,13 @@ class RpcClient(BlockingRpcMethods):
         timeout: Seconds | timedelta | None = None,
         upload: Content | None = None,
         download: Writable | None = None,
+        headers: Mapping[str, str] | None = None,
     ) -> bytes:
         """Returns one worker's response, with all frames joined. `fitzwire.RpcClient.call` describes the options."""
         return self._connection.run(
-            lambda client: client.rpc.call(route, body, timeout=timeout, upload=upload, download=download)
+            lambda client: client.rpc.call(
+                route, body, timeout=timeout, upload=upload, download=download, headers=headers
+            )
         )
 
     def stream(
@@ -95,10 +100,13 @@ class RpcClient(BlockingRpcMethods):
         timeout: Seconds | timedelta | None = None,
         upload: Content | None = None,
         download: Writable | None = None,
+        headers: Mapping[str, str] | None = None,
     ) -> Items[bytes]:
         """Yields the frames of a response. The first read makes the call, and closing the iterator cancels it."""
         return self._connection.items(
-            lambda client: client.rpc.stream(route, body, timeout=timeout, upload=upload, download=download)
+            lambda client: client.rpc.stream(
+                route, body, timeout=timeout, upload=upload, download=download, headers=headers
+            )
         )
 
     def serve(

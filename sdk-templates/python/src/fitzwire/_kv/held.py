@@ -1,0 +1,202 @@
+"""Keeps a held key alive across sessions, and releases it (K-39)."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from dataclasses import dataclass, field
+from math import ceil
+
+from .._base.clock import Bell, Scope, Seconds, first
+from .._base.error import FitzError, changed
+from .._base.failures import failure, is_unsent, is_worth_resending, own_refusal
+from .._base.telemetry import FitzEvent
+from .._core.engine import Engine
+from .._core.method import SECOND_MS
+from .._core.service import Service
+from .._core.session import Session
+from .._core.tenure import OnLost, Tenure, TenureHandle, Wording
+from .._gen import kv as wire
+from .._gen.bounds import WRITER_WAIT_MS_MAX
+from .._gen.defaults import CONTENTION_BACKOFF
+
+
+@dataclass(frozen=True, slots=True)
+class Claim:
+    """One attempt to hold a key."""
+
+    route: str
+    key: bytes
+    holder: str = field(default_factory=lambda: os.urandom(16).hex())
+    """It does not come from the option `random`, because clients with equal seeds must not share a key."""
+
+    def lost(self, why: str, cause: BaseException | None = None) -> FitzError:
+        return changed(own_refusal("kv.hold_lost", why, cause), operation=wire.KV_HOLD.name, route=self.route)
+
+    async def extend(self, session: Session) -> None:
+        await session.exchange(wire.KV_EXTEND, wire.KvExtendRequest(route=self.route, key=self.key, holder=self.holder))
+
+    async def release(self, engine: Engine) -> bool:
+        """Sends RELEASE until the request timeout, also while the client closes. Returns False if the key was gone."""
+        clock, late = engine.clock, engine.clock.now() + engine.request_timeout
+        attempt, in_doubt = 0, False
+        while True:
+            left = max(late - clock.now(), 0)
+            if (session := engine.connected) is None:
+                if clock.reached(late):
+                    raise failure("request.timeout", "no session", outcome="unknown" if in_doubt else "rejected")
+                await first(clock, left, engine.moved.next)
+                continue
+            wait = ceil(min(left * SECOND_MS, WRITER_WAIT_MS_MAX))
+            request = wire.KvReleaseRequest(route=self.route, key=self.key, holder=self.holder, wait=wait)
+            try:
+                # If an earlier request may have deleted the key, its absence is no sign of a loss.
+                return (await session.exchange(wire.KV_RELEASE, request)).released or in_doubt
+            except FitzError as error:
+                if is_unsent(error):
+                    continue
+                if not is_worth_resending(error) or clock.reached(late):
+                    raise
+                in_doubt |= error.outcome == "unknown"
+            if session.over is None:
+                await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))
+                attempt += 1
+
+
+class Holds(Service):
+    """The keys that a client holds, waits for or releases."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.held: set[Hold] = set()
+        self.waiting: set[Scope] = set()
+        """Of the calls of `hold` that have not returned."""
+        self.fewer: Bell = Bell()
+        """Rings when such a call or a release has ended."""
+        self._releases = 0
+
+    def opened(self, session: Session, restarted: bool) -> None:
+        for hold in list(self.held):
+            hold.renew_now()
+
+    def free(self, claim: Claim) -> asyncio.Task[bool]:
+        """Releases a key in the background. A failure is an event."""
+
+        def ended(task: asyncio.Task[bool]) -> None:
+            self._releases -= 1
+            self.fewer.ring()
+            if not task.cancelled() and (error := task.exception()) is not None:
+                self.engine.event(FitzEvent(name="fitz.kv.release_failed", route=claim.route, error=error))
+
+        task = self.engine.spawn(claim.release(self.engine))
+        self._releases += 1
+        task.add_done_callback(ended)
+        return task
+
+    def close(self, closed: FitzError) -> None:
+        """Starts to release every key that a closing client holds, or may have been granted."""
+        for hold in list(self.held):
+            hold.release(hold.claim.lost("the client was closed", closed))
+        for scope in self.waiting:
+            scope.end(changed(closed))
+
+    async def await_releases(self, session: Session, late: Seconds) -> None:
+        """Waits for the releases after `close`, at most until an instant or the end of the session."""
+        clock = self.engine.clock
+        while (self.waiting or self._releases) and session.over is None and not clock.reached(late):
+            await first(clock, late - clock.now(), self.fewer.next, session.ended)
+
+
+class Hold(Tenure[FitzError]):
+    """A held key without its handle."""
+
+    wording = Wording(
+        noun="key",
+        renewed="fitz.kv.hold_renewed",
+        renew_failed="fitz.kv.hold_renew_failed",
+        lost="fitz.kv.hold_lost",
+        leaked="fitz.kv.hold_leaked",
+    )
+
+    def __init__(self, engine: Engine, claim: Claim, version: int, ttl: Seconds, sent: Seconds) -> None:
+        self.claim = claim
+        self.version = version
+        self._holds = engine.state(Holds)
+        self._holds.held.add(self)
+        super().__init__(engine, claim.route, ttl, True, sent)
+
+    def renew_now(self) -> None:
+        if self.engine.connected is not None:  # otherwise the next session starts the renewal
+            super().renew_now()
+
+    async def _send_renewal(self, ttl: Seconds) -> None:
+        if (session := self.engine.connected) is None:
+            raise failure("conn.lost", "no session", outcome="rejected")
+        try:
+            await self.claim.extend(session)
+        except FitzError as error:
+            if error.code == "kv.hold_lost":
+                self._end(error)
+            elif error.code == "kv.unauthorized":
+                self._end(self.claim.lost(f"the client may no longer write the key: {error.text}", error))
+            raise
+
+    def _expire(self) -> None:
+        if self._end(self.claim.lost("no extension succeeded before the deadline")):
+            self._after_margin(lambda: self._holds.free(self.claim))
+
+    def _forget(self) -> None:
+        self._holds.held.discard(self)
+
+    def release(self, lost: FitzError | None = None) -> asyncio.Task[bool] | None:
+        """Ends the hold and starts to delete the key. Returns None if the hold had ended."""
+        return self._holds.free(self.claim) if self._end(lost) else None
+
+
+class HeldKey(TenureHandle[FitzError]):
+    """A key from `KvClient.hold`, which is kept alive until it is released or lost.
+
+    It is lost, with the error `kv.hold_lost`, if no extension succeeds in time, if another client writes or deletes the
+    key, or if this client is closed or loses its write access.
+
+    As a context manager it is released at the end of the block. When the key is lost, the block is cancelled and the
+    error raised in its place; with `on_lost="signal"` the block continues and the error is raised at its end.
+    """
+
+    def __init__(self, hold: Hold, on_lost: OnLost) -> None:
+        super().__init__(hold, on_lost)
+        self._hold = hold
+
+    @property
+    def key(self) -> bytes:
+        """The key that is held."""
+        return self._hold.claim.key
+
+    @property
+    def version(self) -> int:
+        """The key's version, which is the fencing token: it rises with every holder, even across restarts.
+
+        Pass it to `Commit.check`, and the commit fails once the key is gone or has another holder.
+        """
+        return self._hold.version
+
+    async def release(self) -> None:
+        """Ends the hold at once, and waits until the broker has deleted the key.
+
+        It raises `kv.hold_lost` if the key was lost before, and does nothing if it was released before. When it is
+        cancelled, the release continues.
+        """
+        hold, engine = self._hold, self._hold.engine
+        with engine.operating(wire.KV_RELEASE, self.route):
+            if self.lost is not None:
+                raise hold.ending()
+            if (releasing := hold.release()) is None:
+                return
+            await first(engine.clock, None, releasing)
+            if releasing.cancelled():  # with the client's other background work
+                raise failure("conn.closed", "the client was closed", outcome="unknown")
+            if not releasing.result():
+                raise own_refusal("kv.hold_lost", "the key had expired, or another client had written it")
+
+    def __repr__(self) -> str:
+        return f"<HeldKey {self.key!r} of {self.route!r}, {self._hold.state}>"

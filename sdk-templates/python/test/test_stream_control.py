@@ -1,0 +1,113 @@
+"""Headers of records and calls, and stream consumers, with a real broker."""
+
+from __future__ import annotations
+
+import pickle
+import queue
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import pytest
+from faults import faulty
+from test_durable import route
+from test_kv_control import lose
+
+from fitzwire import (
+    Commit,
+    ConfigError,
+    FitzError,
+    Hooks,
+    QueueEntry,
+    QueueMessage,
+    RpcRequest,
+    StreamEntry,
+    connect,
+    sync,
+)
+from fitzwire._gen.bounds import STREAM_HEADERS_MAX
+from fitzwire._gen.commit import CommitPartAppend
+from fitzwire._gen.session import Capability
+from fitzwire._gen.stream import STREAM_CREATE_CONSUMER
+
+TRACE = {"trace": "1"}
+
+
+class Tracing(Hooks):
+    def __init__(self) -> None:
+        self.seen: list[object] = []
+
+    def inject(self, headers: dict[str, str]) -> None:
+        headers.update(TRACE)
+
+    def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None]:
+        self.seen.append(dict(headers))
+        return self.seen.append
+
+
+async def echo_headers(request: RpcRequest) -> str:
+    return f"{dict(request.headers)} {request.budget}"
+
+
+@pytest.mark.asyncio
+async def test_the_hook_skips_only_a_record_that_is_full_also_in_an_append_session(broker: dict[str, str]) -> None:
+    log, full = route("stream"), {f"h{number}": "" for number in range(STREAM_HEADERS_MAX)}
+    wide = {"wide": "x" * 3000}  # the bodies of these records fit one request, and their headers do not
+    async with connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client:
+        await client.stream.append(log, StreamEntry("", headers=full), *[StreamEntry("", headers=wide)] * 22)
+        assert [one.headers async for one in client.stream.read(log)] == [full, *[wide | TRACE] * 22]
+
+
+@pytest.mark.asyncio
+async def test_an_old_broker_gets_no_injected_headers_and_fails_own_ones(broker: dict[str, str]) -> None:
+    log, jobs, service = route("stream"), route("queue"), route("rpc")
+    async with connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client, client.rpc.serve(service, echo_headers):
+        lose(client, Capability.STREAM_CONTROL | Capability.CALL_HEADERS)
+        await client.stream.append(log, StreamEntry(""))
+        await client.commit(Commit().append(log, StreamEntry("")).send(jobs, QueueEntry("")))
+        assert [one.headers async for one in client.stream.read(log)] == [{}, {}]
+        assert [one.headers for one in await client.queue.receive(jobs)] == [TRACE]
+        assert (await client.rpc.call(service, "")).startswith(b"{} ")
+        with pytest.raises(FitzError, match="lacks the capability stream_control"):
+            await client.stream.append(log, StreamEntry("", headers={"a": "b"}))
+        with pytest.raises(FitzError, match="lacks the capability call_headers"):
+            await client.rpc.call(service, "", headers={"a": "b"})
+
+
+@pytest.mark.asyncio
+async def test_a_trace_passes_through_a_call_and_gives_it_no_budget(broker: dict[str, str]) -> None:
+    hooks, service = Tracing(), route("rpc")
+    async with connect(f"tcp://{broker['tcp']}", hooks=hooks) as client, client.rpc.serve(service, echo_headers):
+        assert [frame async for frame in client.rpc.stream(service, "")] == [f"{TRACE} None".encode()]
+    assert hooks.seen == [TRACE, None]
+
+
+@pytest.mark.asyncio
+async def test_consume_creates_nothing_with_an_invalid_option(broker: dict[str, str]) -> None:
+    async def handle(_: QueueMessage) -> None: ...
+
+    async with faulty(broker) as (client, faults):
+        for name, value in dict[str, Any](concurrency=0, reservation=0.5, timeout=-1, order="key", types="a").items():
+            with pytest.raises(ConfigError, match=name):
+                await client.stream.consume(route("stream"), route("queue"), handle, **{name: value})
+        assert faults.tap.requests(STREAM_CREATE_CONSUMER) == []
+
+
+def test_the_blocking_client_consumes_a_stream(broker: dict[str, str]) -> None:
+    log, messages = route("stream"), queue.Queue[sync.QueueMessage]()
+    with sync.connect(f"tcp://{broker['tcp']}") as client:
+        attachment = client.upload(log, b"payload")
+        client.stream.append(log, StreamEntry("skipped"))
+        client.stream.append(log, StreamEntry("body", type="paid", headers={"a": "b"}), attachment=attachment)
+        with client.stream.consume(log, route("queue"), messages.put, types=iter(["paid"])):
+            message = messages.get(timeout=30)
+        assert (message.body, message.attachment) == (b"body", attachment)
+        assert (message.headers["a"], message.headers["fitz-offset"]) == ("b", "1")
+
+
+def test_entries_stay_hashable_and_earlier_pickles_have_no_headers() -> None:
+    entry = StreamEntry(b"body", headers={"a": "b"})
+    assert {pickle.loads(pickle.dumps(entry))} == {entry}
+    values: dict[str, Any] = {"route": "stream://a/b/c", "body": b"", "metadata": b"", "discriminator": ""}
+    loaded: Any = CommitPartAppend.__new__(CommitPartAppend)
+    loaded.__setstate__((None, values))
+    assert loaded == CommitPartAppend(**values)
