@@ -80,7 +80,7 @@ async def test_a_new_session_extends_at_once(broker: dict[str, str]) -> None:
         await faults.reconnect()
         await settle()
         assert len(faults.tap.requests(KV_EXTEND)) == 1
-        await faults.events[RENEWED].get()
+        await faults.events["fitz.lease.renewed"].get()
         assert (held.state, held.remaining) == ("held", 55)
 
 

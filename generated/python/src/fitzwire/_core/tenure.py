@@ -7,7 +7,6 @@ from __future__ import annotations
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Generic, Literal, Self, TypeAlias, TypeVar, get_args
 
 from .._base.clock import Scope, Seconds
@@ -31,21 +30,11 @@ def check_on_lost(on_lost: OnLost) -> None:
         raise invalid(f'on_lost must be "cancel" or "signal", not {on_lost!r}')
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Wording:
-    """What errors and events call one kind of tenure."""
-
-    noun: str
-    renewed: EventName
-    renew_failed: EventName
-    lost: EventName
-    leaked: EventName
-
-
 class Tenure(ABC, Generic[E]):
     """A lease or a held key without its handle. It is renewed until it is released, or lost with an error of type E."""
 
-    wording: ClassVar[Wording]
+    noun: ClassVar[str]
+    """What errors call it. Both kinds have the events `fitz.lease.*`, whose route tells them apart."""
 
     def __init__(self, engine: Engine, route: str, ttl: Seconds, auto_renew: bool, sent: Seconds) -> None:
         """sent is when the request was sent whose success has started the ttl."""
@@ -100,7 +89,7 @@ class Tenure(ABC, Generic[E]):
         self._stop_renewal()
         if self.unseen:  # it is renewed without end
             self.unseen = False
-            self._event(self.wording.leaked)
+            self._event("fitz.lease.leaked")
         self.engine.spawn(self.renew())
 
     def _at(self, instant: Seconds, fn: Callable[[], None]) -> Callable[[], None]:
@@ -120,7 +109,7 @@ class Tenure(ABC, Generic[E]):
         """Returns what a call fails with because the tenure has ended."""
         if self.lost is not None:
             return changed(self.lost)
-        return failure("handle.stale", f"the {self.wording.noun} was released")
+        return failure("handle.stale", f"the {self.noun} was released")
 
     async def renew(self, ttl: Seconds | None = None) -> None:
         """Sends one renewal and acts on its result.
@@ -156,11 +145,11 @@ class Tenure(ABC, Generic[E]):
                     self._expire_at(before)  # the broker has not changed it
                 self._renew_at(engine.clock.now() + engine.delay(RETRY_BACKOFF, self._failures))
                 self._failures += 1
-                self._event(self.wording.renew_failed, error)
+                self._event("fitz.lease.renew_failed", error)
             raise
         if not self._is_over:  # a late answer changes nothing
             self._renewed(sent, ttl)
-            self._event(self.wording.renewed)
+            self._event("fitz.lease.renewed")
 
     @property
     def _is_over(self) -> bool:
@@ -177,7 +166,7 @@ class Tenure(ABC, Generic[E]):
         self._forget()
         self.over.set_result(None)
         if lost is not None:
-            self._event(self.wording.lost, lost)
+            self._event("fitz.lease.lost", lost)
         return True
 
     def _after_margin(self, free: Callable[[], object]) -> None:

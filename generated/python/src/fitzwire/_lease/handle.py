@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from datetime import timedelta
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
 
 from .._base.clock import Seconds, first
 from .._base.error import FitzError, LeaseLost
@@ -12,7 +12,7 @@ from .._base.failures import code_of, is_unsent
 from .._base.telemetry import FitzEvent
 from .._core.options import check_ttl
 from .._core.service import Service
-from .._core.tenure import OnLost, Tenure, TenureHandle, Wording
+from .._core.tenure import OnLost, Tenure, TenureHandle
 from .._gen.defaults import RELEASE_TIMEOUT
 from .._gen.errors import CONDITIONS
 from .._gen.lease import LEASE_RELEASE, LEASE_RENEW, LeaseReleaseRequest, LeaseRenewRequest
@@ -94,13 +94,7 @@ class Leases(Service):
 class Held(Tenure[LeaseLost]):
     """A lease without its handle."""
 
-    wording = Wording(
-        noun="lease",
-        renewed="fitz.lease.renewed",
-        renew_failed="fitz.lease.renew_failed",
-        lost="fitz.lease.lost",
-        leaked="fitz.lease.leaked",
-    )
+    noun: ClassVar[str] = "lease"
 
     def __init__(self, session: Session, key: LeaseKey, ttl: int, auto_renew: bool, token: int, sent: Seconds) -> None:
         self.session = session

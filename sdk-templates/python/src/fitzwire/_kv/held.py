@@ -6,6 +6,7 @@ import asyncio
 import os
 from dataclasses import dataclass, field
 from math import ceil
+from typing import ClassVar
 
 from .._base.clock import Bell, Scope, Seconds, first
 from .._base.error import FitzError, changed
@@ -15,7 +16,7 @@ from .._core.engine import Engine
 from .._core.method import SECOND_MS
 from .._core.service import Service
 from .._core.session import Session
-from .._core.tenure import OnLost, Tenure, TenureHandle, Wording
+from .._core.tenure import OnLost, Tenure, TenureHandle
 from .._gen import kv as wire
 from .._gen.bounds import WRITER_WAIT_MS_MAX
 from .._gen.defaults import CONTENTION_BACKOFF
@@ -86,7 +87,7 @@ class Holds(Service):
             self._releases -= 1
             self.fewer.ring()
             if not task.cancelled() and (error := task.exception()) is not None:
-                self.engine.event(FitzEvent(name="fitz.kv.release_failed", route=claim.route, error=error))
+                self.engine.event(FitzEvent(name="fitz.lease.release_failed", route=claim.route, error=error))
 
         task = self.engine.spawn(claim.release(self.engine))
         self._releases += 1
@@ -110,13 +111,7 @@ class Holds(Service):
 class Hold(Tenure[FitzError]):
     """A held key without its handle."""
 
-    wording = Wording(
-        noun="key",
-        renewed="fitz.kv.hold_renewed",
-        renew_failed="fitz.kv.hold_renew_failed",
-        lost="fitz.kv.hold_lost",
-        leaked="fitz.kv.hold_leaked",
-    )
+    noun: ClassVar[str] = "key"
 
     def __init__(self, engine: Engine, claim: Claim, version: int, ttl: Seconds, sent: Seconds) -> None:
         self.claim = claim
