@@ -49,7 +49,10 @@ async def test_a_drain_ends_a_waiting_watch_and_a_waiting_hold(broker: dict[str,
         await client.kv.put(keys, "taken", "")
         changes = client.kv.watch_prefix(keys, "")
         await anext(changes)
-        watching, holding = asyncio.ensure_future(anext(changes)), asyncio.create_task(client.kv.hold(keys, "taken", "", 9))
+        watching, holding = (
+            asyncio.ensure_future(anext(changes)),
+            asyncio.create_task(client.kv.hold(keys, "taken", "", 9)),
+        )
         await client.kv.get(keys, "taken")
         await client.drain()
         with pytest.raises(SubscriptionLost, match="client_closed"):

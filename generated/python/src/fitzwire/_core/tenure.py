@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar, Generic, Literal, Self, TypeAlias, T
 from .._base.clock import Scope, Seconds
 from .._base.error import FitzError, changed
 from .._base.expiry import expiry, margin
-from .._base.failures import code_of, failure, invalid
+from .._base.failures import failure, invalid
 from .._base.telemetry import FitzEvent
 from .._gen.defaults import RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF
 from .._gen.names import EventName, LeaseState
@@ -220,6 +220,10 @@ class TenureHandle(ABC, Generic[E]):
     @abstractmethod
     async def release(self) -> None: ...
 
+    def _reveals_loss(self, error: FitzError) -> bool:
+        """Whether an error of `release` means that the block has run without the tenure."""
+        return False
+
     async def __aenter__(self) -> Self:
         def end(_: object) -> None:
             if self._tenure.lost is not None:
@@ -242,7 +246,7 @@ class TenureHandle(ABC, Generic[E]):
             try:
                 await self.release()
             except FitzError as failed:  # any other failure is an event
-                unnoticed = failed if code_of(failed) == "kv.hold_lost" else None
+                unnoticed = failed if self._reveals_loss(failed) else None
         if error is None and unnoticed is not None:
             raise unnoticed
 

@@ -68,10 +68,11 @@ def with_headers(request: Any, added: list[QueueHeader], records: bool = False) 
 def record_with_headers(route: str, record: Any, added: list[QueueHeader]) -> Any:
     """Returns a record with the headers that it lacked, or unchanged if they would exceed a limit (S-66)."""
     kind: Any = CommitHeader if isinstance(record, CommitPartAppend) else StreamHeader
-    extended = replace(record, headers=merged(kind, record.headers, added))
+    headers = merged(kind, record.headers, added)
+    extended = replace(record, headers=headers)
     inline = 0 if len(record.body) > SMALL_BODY else len(record.body)  # a larger body can travel as a file
     fits = inline + ATTACHMENT_LIST_BYTES <= record_item(route, extended, None).inline_max
-    return extended if fits and within(extended.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX) else record
+    return extended if fits and within(headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX) else record
 
 
 async def traced(engine: Engine, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:

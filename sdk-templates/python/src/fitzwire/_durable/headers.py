@@ -30,7 +30,7 @@ def decode_headers(headers: Sequence[Header] | None) -> dict[str, str]:
     return {one.key: one.value for one in headers} if headers else {}
 
 
-def headers_size(headers: Sequence[Header] | None) -> int:
+def headers_size(headers: Sequence[Header] | None) -> float:
     """Returns the bytes of headers as encoded, without their count."""
     return sum(HEADER_BYTES + size_of(one.key) + size_of(one.value) for one in headers) if headers else 0
 

@@ -193,5 +193,8 @@ class HeldKey(TenureHandle[FitzError]):
             if not releasing.result():
                 raise own_refusal("kv.hold_lost", "the key had expired, or another client had written it")
 
+    def _reveals_loss(self, error: FitzError) -> bool:
+        return error.code == "kv.hold_lost"
+
     def __repr__(self) -> str:
         return f"<HeldKey {self.key!r} of {self.route!r}, {self._hold.state}>"

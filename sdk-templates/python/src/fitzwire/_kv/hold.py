@@ -104,9 +104,11 @@ class Bid:
         clock = self._engine.clock
         sent = clock.now()
         recent = self._version == 0 and await self._ask(session)
-        while not recent or clock.reached(expiry(sent, self._ttl)):
-            sent, recent = clock.now(), True
+        if not recent or clock.reached(expiry(sent, self._ttl)):
+            sent = clock.now()
             await self._confirm(session)
+        if clock.reached(expiry(sent, self._ttl)):
+            raise self._claim.lost("the broker's reply came after the deadline")
         self._engine.check_open()
         return Hold(self._engine, self._claim, self._version, self._ttl, sent)
 
