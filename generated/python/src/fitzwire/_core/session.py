@@ -133,6 +133,11 @@ class Call:
         """Whether the broker may be keeping it waiting, which a CANCEL ends."""
         return self.parks or self.queued is not None or self.op.waits_for_data or self.op.waits_for_writer
 
+    @property
+    def delays_drain(self) -> bool:
+        """Whether a client that drains or leaves the session waits for its reply, as it does for every writer."""
+        return self.parked or (self.parks and self.op.waits_for_writer) or (self.in_flight and self.op.delays_drain)
+
     def fail(self, error: FitzError) -> None:
         self.leave()
         if not self.reply.done():
@@ -463,7 +468,7 @@ class Session:
         if self._quiet is None or self._deferred or any(service.busy(self) for service in self.engine.services):
             return
         awaited = (call for call in self._pending.values() if not call.late)
-        if any(call.parked or (call.in_flight and call.op.delays_drain) for call in awaited):
+        if any(call.delays_drain for call in awaited):
             return
         self._quiet.set_result(None)
         self._quiet = None

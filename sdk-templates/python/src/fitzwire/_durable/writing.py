@@ -73,10 +73,13 @@ async def resend_idempotent(engine: Engine, send: Callable[[], Awaitable[T]]) ->
 async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q], wait: Seconds = 0) -> A:
     """Sends a write that is one request. It is never resent once it may have been applied.
 
-    The reply may take wait longer than the request timeout.
+    With a wait it is a long poll, whose reply may take that much longer than the request timeout.
     """
-    timeout = wait + engine.request_timeout
-    reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request, timeout))
+
+    def send(session: Session, request: Q) -> Awaitable[A]:
+        return session.exchange(op, request, wait + engine.request_timeout, parks=wait > 0)
+
+    reply = await resending(engine, op, request_for, send)
     engine.state(Writes).count += 1
     return reply
 

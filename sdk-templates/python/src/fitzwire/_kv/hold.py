@@ -117,6 +117,7 @@ class Bid:
         engine, wait = self._engine, self._wait_ms()
         request = replace(self._request, holder=self._claim.holder, wait=wait)
         before, sent = self._may_hold, engine.clock.now()
+        last = self._left() <= KV_WAIT_MS_MAX / SECOND_MS
         self._may_hold = True
         self._sends += 1
         try:
@@ -125,6 +126,8 @@ class Bid:
         except FitzError as error:
             if error.outcome == "rejected":
                 self._may_hold = before
+            if error.code == "kv.key_exists" and last:  # the broker has waited for all that was left
+                self._late = sent
             raise
         return self._sends == 1 and (wait == 0 or engine.clock.now() - sent < PROMPT)
 
