@@ -8,7 +8,7 @@ needs: [methods, transfer]
 budget_ms: 120000   # it grows with the spec, and sdk:one-edit doubles the methods
 steps:
   - {link: c1, announces: $capabilities}
-  - connect: c1
+  - {connect: c1, args: {request_timeout_ms: 800}} # a write that finds the broker busy is resent for so long
   - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
   - {link: c2, to: old}
   - connect: c2

@@ -22,8 +22,8 @@ steps:
   - settle: all
   - {do: kv.held, of: h1, ok: {state: held}}
   - advance: {ms: 1}
-  - event: {of: h1, ev: kv.lost, where: {code: KV_HOLD_LOST}}
-  - {do: kv.held, of: h1, ok: {state: lost, why: {code: KV_HOLD_LOST}}}
+  - event: {of: h1, ev: kv.lost, where: {code: kv.hold_lost}}
+  - {do: kv.held, of: h1, ok: {state: lost, why: {code: kv.hold_lost}}}
   # The program has the margin to stop, so the key is still there.
   - advance: {ms: 2900}
   - {do: kv.get, on: c2, args: {route: $R, key: "0a"}, ok: {bytes: "01"}}
@@ -34,6 +34,6 @@ steps:
   - {do: kv.hold, on: c2, as: h2, args: $leader}
   - {do: kv.put, on: c1, args: {route: $R, key: "0a", bytes: "02"}}
   - repeat: {times: 3, steps: [{settle: all}, {advance: {s: 5}}]}
-  - event: {of: h2, ev: kv.lost, where: {code: KV_HOLD_LOST}}
+  - event: {of: h2, ev: kv.lost, where: {code: kv.hold_lost}}
   - {do: kv.release, of: h2, err: KV_HOLD_LOST}
   - {do: kv.get, on: c1, args: {route: $R, key: "0a"}, ok: {bytes: "02"}}

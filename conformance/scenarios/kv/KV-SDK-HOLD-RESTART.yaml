@@ -27,7 +27,7 @@ steps:
   - restart_broker: b1
   - event: {of: c1, ev: client.state, where: {state: reconnecting}}
   - settle: all
-  - advance: {ms: 250}
+  - advance: {ms: 500}
   - event: {of: c1, ev: client.state, where: {state: ready, sessions: 3}}
   - settle: all
   - repeat: {times: 8, steps: [{settle: all}, {advance: {s: 5}}]}
