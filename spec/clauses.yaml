@@ -282,15 +282,15 @@ clauses:
   K-44: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestExpiry}, {test: broker/kv TestSweepSparesAKeyThatIsWrittenMeanwhile}]}
   K-45: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestWritersAreServedInTurn}, {test: broker/kv TestWaitingWritersAreBounded}]}
   K-46: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestBeginIsNotStarvedByTheLine}, {test: broker/commit TestBeginDoesNotTakeTheTurnOfACommit}]}
-  K-50: {later: the handlers of kv_control}
-  K-51: {later: the handlers of kv_control}
-  K-52: {later: the handlers of kv_control}
-  K-53: {later: the handlers of kv_control}
-  K-54: {later: the handlers of kv_control}
-  K-60: {later: the handlers of kv_control}
-  K-61: {later: the handlers of kv_control}
-  K-62: {later: the handlers of kv_control}
-  K-63: {later: the handlers of kv_control}
+  K-50: {proof: [{scenario: kv/KV-CHANGES}, {test: broker/kv TestChangesFollowEveryWrite}, {test: broker/kv TestWatcherWaitsForItsOwnPrefix}, {test: broker/kv TestWatcherSeesOnlyWhatIsDone}, {test: broker/kv TestViewEqualsAScanUnderPowerCuts}, {test: broker/cluster TestSimulation}]}
+  K-51: {proof: [{scenario: kv/KV-CHANGES}, {test: broker/kv TestResets}, {test: broker/kv TestWatchesAreBounded}, {test: broker/kv TestParkedRequestsAreBounded}]}
+  K-52: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestGetMany}, {test: broker/kv TestGetManyEndsWithItsReply}]}
+  K-53: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestIncrement}, {test: broker/kv TestIncrementKeepsExpiryAndAttachment}, {test: broker/commit TestIncrementInACommit}]}
+  K-54: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestTTLInATransaction}]}
+  K-60: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestClaimsAreServedInTurn}, {test: broker/kv TestResentHold}, {test: broker/kv TestEveryRemovalServesTheNextClaim}, {test: broker/cluster TestHeldKeyWaitsForEveryNodeAndOutlastsAFailover}]}
+  K-61: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestExtend}, {test: broker/kv TestAnyWriteEndsAHold}]}
+  K-62: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestRelease}, {test: broker/kv TestHoldsOnAFullDisk}]}
+  K-63: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestEachLifetimeCountsAfresh}, {test: broker/kv TestHoldersNeverOverlapUnderPowerCuts}, {test: broker/cluster TestSimulation}, {test: broker/commit TestCheckFencesWithAHeldKey}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}

@@ -80,7 +80,7 @@ func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req 
 	}
 	t := &transaction{session: s, route: r.Clone(), waits: true}
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		f.beginWait(t, call, now.Add(domain.Ms(int64(req.Wait))))
+		f.beginWait(t, call, now.Add(domain.Ms(int64(req.EffectiveWait()))))
 	})
 }
 

@@ -18,6 +18,9 @@ var (
 	entryFrame   = len(domain.Encode(&wire.KVFoundEntry{}))
 )
 
+// errEntryTooLarge concerns only the last bytes that a very short route and key leave to a value.
+var errEntryTooLarge = errors.New("the value is too large for a reply of GET_MANY; read this key alone")
+
 // GetMany reads several keys from one snapshot (K-52).
 func (d *Domain) GetMany(s peer.Session, call peer.Call, r pattern.Route, req wire.KVGetManyRequestView) {
 	keys, bytes := make([][]byte, 0, req.Keys.Len()), 0
@@ -94,7 +97,8 @@ func (f *family) readEntries(s peer.Session, call peer.Call, keys [][]byte, get 
 		if files.Any() {
 			room -= domain.ListedBytes
 		}
-		if room < 0 && i > 0 {
+		if room < 0 {
+			err = errEntryTooLarge
 			break
 		}
 		reply.Files = domain.ListFiles(reply.Files, i, files)
@@ -106,6 +110,8 @@ func (f *family) readEntries(s peer.Session, call peer.Call, keys [][]byte, get 
 		return domain.Encode(&reply), true
 	case errors.Is(err, domain.ErrUnfetchable):
 		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+	case errors.Is(err, errEntryTooLarge):
+		f.Decline(s, call, wire.CodeKVInvalidRoute, err.Error())
 	default:
 		f.DeclineCorrupt(s, call, "the key")
 	}

@@ -31,7 +31,7 @@ func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire
 		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, problem)
 		return
 	}
-	d.write(writeRequest{write: w, session: s, call: call, sync: req.Sync}, req.Wait)
+	d.write(writeRequest{write: w, session: s, call: call, sync: req.Sync}, req.EffectiveWait())
 }
 
 // write executes a request, which may wait that long for its keyspace.

@@ -169,6 +169,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	connect()
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
 	writeControlLayouts(t, s)
+	writeHoldLayouts(t, s)
 	writeRevocationLayouts(w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
 	writeFileLayouts(t, w, s.FamilyNumber)

@@ -322,7 +322,7 @@ operations:
       - {name: keys, type: list<named_key>, bound: kv_scan_page_max, code: KV_INVALID_ROUTE, bytes: record_value_max, doc: The keys.}
       - {name: tx, type: u64, role: capability, presence: flag, doc: "A read-only transaction, whose snapshot serves several requests."}
     reply:
-      - {name: entries, type: list<found_entry>, bound: kv_scan_page_max, bytes: record_value_max, doc: "One for each key, in the order of the request, as far as they fit."}
+      - {name: entries, type: list<found_entry>, bound: kv_scan_page_max, bytes: reply_value_max, doc: "One for each key, in the order of the request, as far as they fit."}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large values and attachments of the entries."}
     read_only: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_TRANSACTION_NOT_FOUND, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]

@@ -3034,7 +3034,7 @@ func (v *KVGetManyRequestView) read(r *codec.Reader) {
 // Rules: K-52.
 type KVGetManyReply struct {
 	// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
-	// record_value_max bytes.
+	// reply_value_max bytes.
 	Entries []KVFoundEntry
 	// The large values and attachments of the entries; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []KVFile
@@ -3066,7 +3066,7 @@ func (m *KVGetManyReply) DecodeValue(value []byte) error {
 
 func (m *KVGetManyReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeKVFoundEntryList(w, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax}, m.Entries)
+	writeKVFoundEntryList(w, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
@@ -3102,7 +3102,7 @@ func (v *KVGetManyReplyView) Owned() KVGetManyReply {
 
 func (v *KVGetManyReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVGetManyReply, uint64(r.U8(&statusKVGetManyReply)), statusSuccess)
-	v.Entries.read(r, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax})
+	v.Entries.read(r, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax})
 	if r.More() {
 		v.HasFiles = r.Bool(&fieldKVGetManyReply_Files)
 	}

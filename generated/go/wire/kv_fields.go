@@ -361,7 +361,7 @@ const rulesKVGetManyReply = "K-52"
 var (
 	valueKVGetManyReply         = codec.Field{Name: "kv.get_many.reply", Clause: rulesKVGetManyReply}
 	statusKVGetManyReply        = codec.Field{Name: "kv.get_many.reply.status", Clause: rulesKVGetManyReply}
-	fieldKVGetManyReply_Entries = codec.Field{Name: "kv.get_many.reply.entries", Bound: "kv_scan_page_max", BytesBound: "record_value_max", Clause: rulesKVGetManyReply}
+	fieldKVGetManyReply_Entries = codec.Field{Name: "kv.get_many.reply.entries", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVGetManyReply}
 	fieldKVGetManyReply_Files   = codec.Field{Name: "kv.get_many.reply.files", Bound: "attachment_list_max", Clause: rulesKVGetManyReply}
 )
 

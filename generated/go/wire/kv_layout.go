@@ -1087,7 +1087,7 @@ var layoutKVGetManyReply = codec.Layout{
 			Field: &fieldKVGetManyReply_Entries,
 			Type:  codec.TypeList,
 			Doc:   "One for each key, in the order of the request, as far as they fit.",
-			List:  codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax},
+			List:  codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax},
 			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldKVGetManyReply_Entries, Type: codec.TypePart, Doc: "One for each key, in the order of the request, as far as they fit.", Part: &layoutKVFoundEntry},
 		},
 		{

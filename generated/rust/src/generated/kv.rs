@@ -1147,7 +1147,7 @@ impl Record for KvGetManyRequest {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvGetManyReply {
     /// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
-    /// record_value_max bytes.
+    /// reply_value_max bytes.
     pub entries: Vec<KvFoundEntry>,
     /// The large values and attachments of the entries; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
@@ -1157,7 +1157,7 @@ pub struct KvGetManyReply {
 impl Record for KvGetManyReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.list_field("entries", "kv_scan_page_max", "record_value_max").list(Ends::Count(32), &self.entries, bounds::KV_SCAN_PAGE_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("entries", "kv_scan_page_max", "reply_value_max").list(Ends::Count(32), &self.entries, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         if self.files.is_some() {
             w.flag(self.files.is_some());
         }
@@ -1168,7 +1168,7 @@ impl Record for KvGetManyReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        let entries = r.list(Ends::Count(32), 20, bounds::KV_SCAN_PAGE_MAX, bounds::RECORD_VALUE_MAX, |r| KvFoundEntry::read(r))?;
+        let entries = r.list(Ends::Count(32), 20, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvFoundEntry::read(r))?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
         Ok(Self { entries, files, _extensible: () })
     }

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xda7a9bec8adfa6ban;
+export const specFingerprint = 0xe48683bb1acacd11n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -1030,7 +1030,7 @@ function readKvGetManyRequest(r: Reader): KvGetManyRequest {
 export interface KvGetManyReply {
   /**
    * One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
-   * record_value_max bytes.
+   * reply_value_max bytes.
    */
   readonly entries: readonly KvFoundEntry[];
   /** The large values and attachments of the entries; at most attachment_list_max items. */
@@ -1039,9 +1039,9 @@ export interface KvGetManyReply {
 
 function writeKvGetManyReply(w: Writer, v: KvGetManyReply): void {
   w.u8(0);
-  w.field('entries', 'kv_scan_page_max', 'record_value_max');
+  w.field('entries', 'kv_scan_page_max', 'reply_value_max');
   w.u32(v.entries.length);
-  w.list(v.entries, kvScanPageMax, recordValueMax, writeKvFoundEntry);
+  w.list(v.entries, kvScanPageMax, replyValueMax, writeKvFoundEntry);
   if (v.files !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
@@ -1053,7 +1053,7 @@ function writeKvGetManyReply(w: Writer, v: KvGetManyReply): void {
 
 function readKvGetManyReply(r: Reader): KvGetManyReply {
   r.constant(r.u8(), 0);
-  const $entries = r.list(r.u32(), 20, kvScanPageMax, recordValueMax, readKvFoundEntry);
+  const $entries = r.list(r.u32(), 20, kvScanPageMax, replyValueMax, readKvFoundEntry);
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
   return { entries: $entries, files: $files };
 }

@@ -1328,7 +1328,7 @@ internal sealed record KvGetManyReply
 {
     /// <summary>
     /// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
-    /// record_value_max bytes.
+    /// reply_value_max bytes.
     /// </summary>
     public required IReadOnlyList<KvFoundEntry> Entries { get; init; }
 
@@ -1341,9 +1341,9 @@ internal static partial class Codecs
     public static void WriteKvGetManyReply(Writer w, KvGetManyReply v)
     {
         w.U8(0);
-        w.Field("entries", "kv_scan_page_max", "record_value_max");
+        w.Field("entries", "kv_scan_page_max", "reply_value_max");
         w.U32((uint)v.Entries.Count);
-        w.List(v.Entries, Bounds.KvScanPageMax, Bounds.RecordValueMax, WriteKvFoundEntry);
+        w.List(v.Entries, Bounds.KvScanPageMax, Bounds.ReplyValueMax, WriteKvFoundEntry);
         if (v.Files is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
@@ -1356,7 +1356,7 @@ internal static partial class Codecs
     public static KvGetManyReply ReadKvGetManyReply(Reader r)
     {
         r.Constant(r.U8(), 0);
-        IReadOnlyList<KvFoundEntry> _entries = r.List(r.U32(), 20, Bounds.KvScanPageMax, Bounds.RecordValueMax, ReadKvFoundEntry);
+        IReadOnlyList<KvFoundEntry> _entries = r.List(r.U32(), 20, Bounds.KvScanPageMax, Bounds.ReplyValueMax, ReadKvFoundEntry);
         IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
         return new() { Entries = _entries, Files = _files };
     }

@@ -1071,7 +1071,7 @@ class KvGetManyReply:
 
     entries: tuple[KvFoundEntry, ...]
     """One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
-    record_value_max bytes.
+    reply_value_max bytes.
     """
     files: tuple[KvFile, ...] | None = None
     """The large values and attachments of the entries; at most attachment_list_max items."""
@@ -1079,9 +1079,9 @@ class KvGetManyReply:
 
 def write_kv_get_many_reply(w: Writer, v: KvGetManyReply) -> None:
     w.u8(0)
-    w.field("entries", "kv_scan_page_max", "record_value_max")
+    w.field("entries", "kv_scan_page_max", "reply_value_max")
     w.u32(len(v.entries))
-    w.items(v.entries, KV_SCAN_PAGE_MAX, RECORD_VALUE_MAX, write_kv_found_entry)
+    w.items(v.entries, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, write_kv_found_entry)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
@@ -1091,7 +1091,7 @@ def write_kv_get_many_reply(w: Writer, v: KvGetManyReply) -> None:
 
 def read_kv_get_many_reply(r: Reader) -> KvGetManyReply:
     r.constant(r.u8(), 0)
-    _entries = r.items(r.u32(), 20, KV_SCAN_PAGE_MAX, RECORD_VALUE_MAX, read_kv_found_entry)
+    _entries = r.items(r.u32(), 20, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, read_kv_found_entry)
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
     return KvGetManyReply(entries=_entries, files=_files)
 
