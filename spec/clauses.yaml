@@ -290,7 +290,7 @@ clauses:
   K-60: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestClaimsAreServedInTurn}, {test: broker/kv TestResentHold}, {test: broker/kv TestEveryRemovalServesTheNextClaim}, {test: broker/cluster TestHeldKeyWaitsForEveryNodeAndOutlastsAFailover}]}
   K-61: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestExtend}, {test: broker/kv TestAnyWriteEndsAHold}]}
   K-62: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestRelease}, {test: broker/kv TestHoldsOnAFullDisk}]}
-  K-63: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestEachLifetimeCountsAfresh}, {test: broker/kv TestHoldersNeverOverlapUnderPowerCuts}, {test: broker/cluster TestSimulation}, {test: broker/commit TestCheckFencesWithAHeldKey}]}
+  K-63: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestEachLifetimeCountsAfresh}, {test: broker/kv TestHoldersNeverOverlapUnderPowerCuts}, {test: broker/cluster TestSimulation}, {test: broker/commit TestCheckFencesWithAHeldKey}, {test: broker/cluster TestReplacedLeaderExtendsNoHeldKey}, {test: broker/internal/e2e TestHeldKeyCountsFromTheTakeover}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}

@@ -92,6 +92,8 @@ func runFaults(w *world) {
 	w.storeAging()
 	l := w.startLoad()
 	defer l.end()
+	voters := l.startElection()
+	defer voters.stopWatch()
 	for range 10 {
 		pass(time.Duration(300+w.random.IntN(2700)) * time.Millisecond)
 		if w.random.IntN(3) > 0 {
@@ -127,6 +129,7 @@ func runFaults(w *world) {
 	l.audit(time.Now().Minute())
 	w.expect("aging", "v")
 	l.auditOrders()
+	voters.audit()
 	w.awaitEqualData()
 	l.auditFiles()
 	if !shortLog {

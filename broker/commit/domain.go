@@ -80,7 +80,7 @@ func (d *Domain) applyParts(s peer.Session, call peer.Call, req wire.CommitApply
 		d.Refuse(s, call, "", code, text)
 		return
 	}
-	c := &commit{domain: d, session: s, call: call, files: files, need: store.Removing, deadline: d.Clock.Now().Add(domain.Ms(int64(req.Wait)))}
+	c := &commit{domain: d, session: s, call: call, files: files, need: store.Removing, deadline: d.Clock.Now().Add(domain.Ms(int64(req.EffectiveWait())))}
 	if req.HasFence {
 		if code, text := c.addFence(req.Fence); code != 0 {
 			d.Refuse(s, call, "", code, text)

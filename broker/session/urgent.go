@@ -34,9 +34,11 @@ func isUrgent(typ wire.MessageType, label uint64) bool {
 }
 
 // limitUnsentLocked keeps the kernel's send buffer short from the first frame that is large or urgent,
-// or grants a lease. Until then the buffer absorbs bursts of small notices, which could be dropped.
+// or grants a lease or a held key. Until then the buffer absorbs bursts of small notices, which could
+// be dropped.
 func (s *Session) limitUnsentLocked(sh share, typ wire.MessageType, size int) {
-	if !s.out.limited && (sh == urgent || typ == wire.TypeLeaseAcquire || size > bounds.SDKSmallRequestBytes) {
+	grants := typ == wire.TypeLeaseAcquire || typ == wire.TypeKVHold
+	if !s.out.limited && (sh == urgent || grants || size > bounds.SDKSmallRequestBytes) {
 		s.out.limited = true
 		s.conn.LimitUnsent(bounds.SessionUnsentBytes)
 	}

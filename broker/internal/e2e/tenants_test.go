@@ -269,6 +269,8 @@ func (c tenant) expectNoWrites(reason string) {
 		wire.TypeStreamAppendBatch: &wire.StreamAppendBatchRequest{Route: "stream://r/a/other", Records: []wire.StreamNewRecord{{Body: []byte("record")}}},
 		wire.TypeKVWrite:           &wire.KVWriteRequest{Route: blobs, Key: []byte("key"), Value: []byte("value")},
 		wire.TypeCommitApply:       &wire.CommitApplyRequest{Parts: []wire.CommitPart{{Kind: wire.CommitPartKindPut, Put: wire.CommitPartPut{Route: blobs, Key: []byte("key")}}}},
+		wire.TypeKVIncrement:       &wire.KVIncrementRequest{Route: blobs, Key: []byte("count"), Amount: 1},
+		wire.TypeKVHold:            &wire.KVHoldRequest{Route: blobs, Key: []byte("leader"), TTL: 1000},
 		wire.TypeScheduleCreate:    &wire.ScheduleCreateRequest{Route: "schedule://r/a/k/run", Cron: "0 0 1 1 *"},
 	} {
 		if refusal := c.try(typ, request, nil); !strings.Contains(refusal, reason) {
