@@ -46,6 +46,7 @@ func (in *instance) admin(d *door) http.Handler {
 	o.Revocations = in.adminRevocations()
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
+		Retention: in.stream.Settings,
 		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,
 		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll,
 		Cancel: in.queue.CancelWaiting,

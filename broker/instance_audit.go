@@ -41,7 +41,9 @@ func (h auditedStream) Delete(s peer.Session, call peer.Call, r pattern.Route, r
 }
 
 func (h auditedStream) SetRetention(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamSetRetentionRequestView) {
-	record(s, audit.PolicyChange, "stream.set_retention", r.Text(), "settings", givenSettings(req))
+	if given := givenSettings(req); given != "" { // otherwise it only reads the limits
+		record(s, audit.PolicyChange, "stream.set_retention", r.Text(), "settings", given)
+	}
 	h.StreamHandler.SetRetention(s, call, r, req)
 }
 

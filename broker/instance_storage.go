@@ -77,7 +77,7 @@ func newDurable(
 	}
 	streamMetrics := metrics.NewStream(registry)
 	d.stream = stream.New(env, streamMetrics, c.StreamRetention, c.StreamErrorForm)
-	d.stream.Format = r.format
+	d.stream.Format, d.stream.Lend = r.format, d.attachment.Lend
 	if r.retentionPaused != nil {
 		d.stream.RetentionPaused = r.retentionPaused
 	}

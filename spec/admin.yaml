@@ -491,6 +491,21 @@ paths:
         example: {streams: [{route: "stream://acme/orders/created", first: 0, next: 900, bytes: 48000, oldest_seconds: 3600}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  stream_retention:
+    path: /v1/streams/retention
+    doc: "The retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "stream://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "stream://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
+    answers:
+      - status: 200
+        type: retention_settings
+        doc: "The items, ordered by route. Truncated JSON means that the listing is incomplete."
+        example: {settings: [{route: "stream://acme/orders/created", max_age_seconds: 86400}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_drop:
     path: /v1/streams/drop
     guarded: true
@@ -904,7 +919,7 @@ types:
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
       - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   message_header:
-    doc: One header of a message.
+    doc: One header of a message or record.
     fields:
       - {name: name, type: string, doc: "The name."}
       - {name: value, type: string, doc: "The value."}
@@ -914,8 +929,22 @@ types:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: first, type: u64, doc: "Offset of the oldest record that is kept."}
       - {name: next, type: u64, doc: "The last readable offset plus one."}
-      - {name: bytes, type: u64, doc: "Bytes of bodies, metadata and discriminators."}
+      - {name: bytes, type: u64, doc: "Bytes of bodies, metadata, discriminators and headers."}
       - {name: oldest_seconds, type: seconds, doc: "Age of the oldest record."}
+      - {name: max_age_seconds, type: seconds, optional: true, doc: "The age at which a record is removed, by the operator's rules or the stream's own limit."}
+      - {name: max_bytes, type: u64, optional: true, doc: "The size above which the oldest records are removed, by the operator's rules or the stream's own limit."}
+  retention_settings:
+    doc: A listing.
+    fields:
+      - {name: settings, type: list<retention_setting>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  retention_setting:
+    doc: "The limits that a client has set for one stream. A stricter rule of the operator overrides them."
+    fields:
+      - {name: route, type: string, doc: "Concrete route."}
+      - {name: max_age_seconds, type: seconds, optional: true, doc: "The age at which a record is removed."}
+      - {name: max_bytes, type: u64, optional: true, doc: "The size above which the oldest records are removed."}
   schedule:
     doc: One definition.
     fields:
@@ -1217,6 +1246,7 @@ types:
       - {name: offset, type: u64, doc: "Its offset in the stream."}
       - {name: created_at, type: string, doc: "When it was committed, RFC 3339."}
       - {name: discriminator, type: string, doc: "Its type, or empty."}
+      - {name: headers, type: list<message_header>, optional: true, doc: "Its headers, if it has any."}
       - {name: metadata, type: string, doc: "Its metadata in base64, cut to max_bytes."}
       - {name: body, type: string, doc: "Its body in base64, cut to max_bytes."}
       - {name: size, type: u64, doc: "Bytes of the complete body."}

@@ -926,6 +926,10 @@ bounds:
     {default: 256, unit: "open files", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "the least recently used file is closed",
      because: "Connections need the file descriptors too."}
+  attachment_loan_bytes_max:
+    {default: 67108864, least: 65791, unit: "bytes of the bodies, plus 256 each", scope: "broker", chosen_by: peer, share: true, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "bodies that have been read are dropped; if there are none, FETCH and LAST get 2014 until one is read or idle",
+     because: "A stream record that fits no reply with its type is held in memory until its reader has fetched the body."}
   attachment_idle_ms:
     {default: 60000, unit: "ms without a block", scope: "pipe, or file that no message names", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "it is removed",
@@ -1135,7 +1139,7 @@ bounds:
      beyond: "close the worker session, unless it has asked for slow_handlers",
      because: "a handler that ignores cancellation would keep its credit forever"}
   stream_record_bytes_max:
-    {default: 65403, unit: "bytes, route + body + metadata", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
+    {default: 65403, unit: "bytes, route + body + metadata + headers", scope: "601", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
      because: "only that request needs to fail"}
   stream_opaque_data_max:

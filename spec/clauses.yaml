@@ -576,7 +576,7 @@ clauses:
   P-25: {proof: [{test: broker/rpc TestCallsWaitForTheWorkersOfAnEarlierLifetime}, {test: broker/rpc TestCallsWaitForAWorkerThatWasSentAway}, {test: broker/rpc TestLeavingClientsDoNotWaitForThemselves}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}]}
   P-26: {proof: [{test: broker/rpc TestHandoverFinishesRunningCallsAndRejectsTheOthers}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}, {test: broker/cluster TestLeaseIsFreeSoonAfterAHandoverThatCutsACall}]}
   P-27: {proof: [{test: broker/cluster TestEndlessStreamDelaysNobodyAtARestart}]}
-  P-28: {later: the handlers of call_headers}
+  P-28: {proof: [{scenario: rpc/RPC-HEADERS}, {test: broker/rpc TestOlderWorkerGetsTheSameBytes}, {test: broker/rpc TestLargestCallWithHeadersReachesItsWorker}, {test: broker/rpc TestCallWithHeadersAndNoTimeoutLastsWhileFramesCome}]}
   P-30: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-31: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-32: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-CANCEL}, {scenario: rpc/WORKER-SLOW}, {test: broker/rpc TestModel}]}
@@ -685,9 +685,11 @@ clauses:
   S-75: {proof: [{scenario: stream/STREAM-DELETE}, {test: broker/stream TestFetchReportsRemovedRecords}, {test: broker/stream TestModelOfDeletion}]}
   S-78: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestLocate}]}
   S-79: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchRejectsAPositionOfOtherData}]}
-  S-80: {later: the handlers of stream_control}
-  S-81: {later: the handlers of stream_control}
-  S-82: {later: the handlers of stream_control}
+  S-80: {proof: [{scenario: stream/STREAM-HEADERS}, {test: broker/stream TestOlderReadersGetTheSameBytes}]}
+  S-81: {proof: [{scenario: stream/STREAM-HEADERS}, {test: broker/stream TestHeadersAreCheckedAndCounted}]}
+  S-82: {proof: [{scenario: stream/STREAM-SET-RETENTION}, {scenario: stream/STREAM-DENIED}, {test: broker/stream TestOperatorsRulesLimitOwnRetention}, {test: broker/stream TestOwnRetentionOutlastsRecordsCrashesAndBackups}]}
+  S-83: {proof: [{test: broker/stream TestLargestRecordsKeepTheirTypes}, {test: broker/stream TestTypeThatFitsNoReplyIsMarked}, {test: broker/stream TestLentBodiesAreLimitedAndMakeRoom}]}
+  S-84: {proof: [{test: broker/stream TestOldFormatStoresNoHeadersOrSettings}, {test: broker/cluster TestOwnRetentionWaitsForEveryNodeAndOutlastsAFailover}]}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
   S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}

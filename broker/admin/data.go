@@ -29,6 +29,7 @@ type Data struct {
 	Queues      Lister[adminapi.Queue]
 	DeadLetters DeadLetterLister
 	Streams     Lister[adminapi.Stream]
+	Retention   Lister[adminapi.RetentionSetting]
 	Schedules   Lister[adminapi.Schedule]
 	Jobs        JobControl
 
@@ -58,6 +59,8 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathQueues:      byRoute("queues", &route.Queue, o.Queues, func(x adminapi.Queue) string { return x.Route }),
 		settings.AdminPathDeadLetters: deadLetters(o.DeadLetters),
 		settings.AdminPathStreams:     byRoute("streams", &route.Stream, o.Streams, func(x adminapi.Stream) string { return x.Route }),
+		settings.AdminPathStreamRetention: byRoute("settings", &route.Stream, o.Retention,
+			func(x adminapi.RetentionSetting) string { return x.Route }),
 		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
 		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
 		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},

@@ -7,6 +7,7 @@
 //	upload.go  WRITE to a file, by a goroutine of the upload
 //	read.go    READ of a file, by a goroutine of the session
 //	pipe.go    WRITE and READ of a pipe
+//	loan.go    inline bodies that are read like files
 //	link.go    payloads of calls
 //	ticket.go  TICKET
 package attachment
@@ -61,6 +62,7 @@ type Domain struct {
 
 	windows *share.Pool // of attachment_pipe_bytes_max
 	queued  *share.Pool // blocks of files that wait for the disk, up to storage_pending_bytes_max
+	loans   loans
 
 	ctx     context.Context // ends with the domain
 	stop    context.CancelFunc
@@ -121,6 +123,7 @@ func New(env domain.Env, m *metrics.Attachment) *Domain {
 		transfers: map[filestore.Name]transfer{}, sessions: map[uint64]map[*pipe]bool{},
 		endings: map[filestore.Name]*ending{}, remembered: map[uint32]int64{},
 	}
+	d.loans.bytes, d.loans.byName = share.NewPool(env.Limits.AttachmentLoanBytesMax, families), map[filestore.Name]*loan{}
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	d.moved.up = m.BytesTotal.WithLabelValues(wayUpload)
 	d.moved.down = m.BytesTotal.WithLabelValues(wayDownload)
@@ -345,6 +348,7 @@ func (d *Domain) Close() {
 	for _, t := range open {
 		t.abort("the broker is shutting down")
 	}
+	d.loans.removeAll()
 	d.workers.Wait()
 }
 

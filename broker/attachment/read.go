@@ -15,6 +15,9 @@ func (d *Domain) Read(s peer.Session, call peer.Call, req wire.AttachmentReadReq
 	if p, isPipe := d.find(name).(*pipe); isPipe && p.read(r, req.Block) {
 		return
 	}
+	if d.readLoan(r, name, req.Block) {
+		return
+	}
 	switch e := d.endingOf(name); {
 	case e == nil || !e.pipe:
 		d.readFile(r, name, req.Block)

@@ -47,7 +47,7 @@ type restoreCommand struct {
 type salvageCommand struct {
 	Dir       string `arg:"" type:"file" completes:"files" help:"The data directory, which must not be in use. It is not changed."`
 	New       string `arg:"" type:"file" completes:"files" help:"The directory to copy to. It must not contain data."`
-	KeepOlder bool   `name:"keep-older" help:"Copy the older value of a KV key or schedule whose last change may be lost, instead of leaving it out."`
+	KeepOlder bool   `name:"keep-older" help:"Copy the older value of a KV key, schedule or retention setting whose last change may be lost, instead of leaving it out."`
 }
 
 type clusterCommand struct {

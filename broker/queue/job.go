@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -31,7 +30,7 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	d := details{
 		delayMs:     int64(e.Delay)*1000 + int64(e.DelayFraction),
 		lifetimeMs:  int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
-		maxAttempts: e.MaxAttempts, priority: int8(e.Priority), headerBytes: uint16(headerBytes(e.Headers)),
+		maxAttempts: e.MaxAttempts, priority: int8(e.Priority), headerBytes: uint16(domain.HeaderBytes(e.Headers)),
 	}
 	d.setExtras(extras{group: e.Group, unique: e.Unique, keepMs: int64(e.KeepFinished), hasKeep: e.HasKeepFinished})
 	switch {
@@ -97,20 +96,16 @@ func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
 
 // checkHeaders returns why a delivery could not carry the headers, or nil.
 func checkHeaders(headers []wire.QueueHeader) error {
-	if len(headers) > bounds.QueueHeadersMax || headerBytes(headers) > bounds.QueueHeadersBytesMax {
+	if len(headers) > bounds.QueueHeadersMax || domain.HeaderBytes(headers) > bounds.QueueHeadersBytesMax {
 		return errors.New("the headers exceed queue_headers_max or queue_headers_bytes_max")
 	}
-	for i, h := range headers {
+	for _, h := range headers {
 		switch {
-		case h.Key == "":
-			return errors.New("a header name is empty")
 		case len(h.Key) > bounds.QueueHeaderNameBytesMax:
 			return errors.New("a header name exceeds queue_header_name_bytes_max")
 		case !utf8.ValidString(h.Key) || !utf8.ValidString(h.Value):
 			return errors.New("a header is not valid UTF-8")
-		case slices.ContainsFunc(headers[:i], func(earlier wire.QueueHeader) bool { return earlier.Key == h.Key }):
-			return fmt.Errorf("the header name %q occurs twice", h.Key)
 		}
 	}
-	return nil
+	return domain.CheckHeaderNames(headers)
 }

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"encoding/binary"
 	"math"
 	"unicode/utf8"
 
@@ -179,24 +178,12 @@ func decode(k store.Key, value []byte) (m *message, ok bool) {
 	return m, true
 }
 
-// lengthBytes precede each name and value of a header, as on the wire.
+// lengthBytes precede a string or a body on the wire.
 const lengthBytes = 4
-
-func headerBytes(headers []wire.QueueHeader) (n int) {
-	for _, h := range headers {
-		n += lengthBytes + len(h.Key) + lengthBytes + len(h.Value)
-	}
-	return n
-}
 
 // joinBody returns the stored value of a body with its headers.
 func joinBody(body []byte, headers []wire.QueueHeader) []byte {
-	value := append(make([]byte, 0, len(body)+headerBytes(headers)), body...)
-	for _, h := range headers {
-		value = append(binary.BigEndian.AppendUint32(value, uint32(len(h.Key))), h.Key...)
-		value = append(binary.BigEndian.AppendUint32(value, uint32(len(h.Value))), h.Value...)
-	}
-	return value
+	return domain.AppendHeaders(append(make([]byte, 0, len(body)+domain.HeaderBytes(headers)), body...), headers)
 }
 
 // splitBody undoes joinBody.
@@ -205,25 +192,11 @@ func splitBody(value []byte, size, headerBytes uint16) (body []byte, headers []w
 		return nil, nil, false
 	}
 	for rest := value[size:]; len(rest) > 0; {
-		var h wire.QueueHeader
-		if h.Key, rest, ok = cutString(rest); ok {
-			h.Value, rest, ok = cutString(rest)
-		}
-		if !ok {
+		var name, text []byte
+		if name, text, rest, ok = domain.CutHeader(rest); !ok {
 			return nil, nil, false
 		}
-		headers = append(headers, h)
+		headers = append(headers, wire.QueueHeader{Key: string(name), Value: string(text)})
 	}
 	return value[:size], headers, true
-}
-
-func cutString(value []byte) (s string, rest []byte, ok bool) {
-	if len(value) < lengthBytes {
-		return "", nil, false
-	}
-	n, rest := binary.BigEndian.Uint32(value), value[lengthBytes:]
-	if uint64(n) > uint64(len(rest)) {
-		return "", nil, false
-	}
-	return string(rest[:n]), rest[n:], true
 }

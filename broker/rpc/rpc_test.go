@@ -71,6 +71,7 @@ type session struct {
 	full         bool      // it has no room for what goes to a worker
 	refused      wire.Code // of its last 300
 	sentAway     bool
+	wanted       wire.Capabilities
 }
 
 func (h *harness) session() *session {
@@ -81,6 +82,7 @@ func (h *harness) session() *session {
 func (s *session) Number() uint64                                      { return s.number }
 func (s *session) Family() uint32                                      { return s.family }
 func (s *session) SentAway() bool                                      { return s.sentAway }
+func (s *session) Wants(c wire.Capabilities) bool                      { return s.wanted.Has(c) }
 func (s *session) Announced(wire.Capabilities) bool                    { return true }
 func (s *session) Authorize(wire.AccessLevel, pattern.Selector) bool   { return true }
 func (s *session) AuthorizeRoute(wire.AccessLevel, pattern.Route) bool { return true }
@@ -306,5 +308,3 @@ func TestWaitingCallsAreSearchedInSlices(t *testing.T) {
 		t.Errorf("%v", h.invoked)
 	}
 }
-
-func (*session) Wants(wire.Capabilities) bool { return false }

@@ -47,3 +47,20 @@ func describeIdentity(t *testing.T, out io.Writer) {
 	}
 	fmt.Fprintf(out, "identity %x = (uvarint) %x\n", row.Key, floor)
 }
+
+// writeStreamControlLayouts stores a record with headers, and the retention that a client has set.
+func writeStreamControlLayouts(t *testing.T, s *storetest.Session) {
+	const route = "stream://r/a/controlled"
+	record := wire.StreamNewRecord{
+		Body: []byte("body"), Metadata: []byte("met"), Discriminator: "di",
+		Headers: []wire.StreamHeader{{Key: "name", Value: "value"}, {Key: "empty"}}, HasHeaders: true,
+	}
+	batch := &wire.StreamAppendBatchRequest{Route: route, Records: []wire.StreamNewRecord{record}, Sync: true}
+	if code := s.Call(wire.TypeStreamAppendBatch, batch, nil); code != 0 {
+		t.Fatalf("append: %v", code)
+	}
+	limits := &wire.StreamSetRetentionRequest{Route: route, MaxAge: 7_000_000, HasMaxAge: true, MaxBytes: 900, HasMaxBytes: true}
+	if code := s.Call(wire.TypeStreamSetRetention, limits, nil); code != 0 {
+		t.Fatalf("retention: %v", code)
+	}
+}

@@ -170,6 +170,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
 	writeControlLayouts(t, s)
 	writeHoldLayouts(t, s)
+	writeStreamControlLayouts(t, s)
 	writeRevocationLayouts(w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
 	writeFileLayouts(t, w, s.FamilyNumber)

@@ -94,7 +94,8 @@ func (t Table) Join(k Key) []byte { return t.Key(k.Family, k.Name, []byte(k.Suff
 // most a redelivery.
 func Overwritable(key []byte) bool {
 	t := Table(key[0])
-	return t == KVPairs || t == KVRows || t == Schedules || t == StreamConsumers && Split(key).Suffix == ""
+	return t == KVPairs || t == KVRows || t == Schedules || t == StreamRetention ||
+		t == StreamConsumers && Split(key).Suffix == ""
 }
 
 // Describe names a key for an operator.

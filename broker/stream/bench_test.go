@@ -17,8 +17,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/broker/stream"
@@ -45,11 +47,13 @@ func newBench(b *testing.B) *bench {
 	}
 	s := store.New(&limits, now, metrics.NewStorage(registry), fail)
 	b.Cleanup(s.Close)
-	d := stream.New(domain.NewEnv(&limits, now, s, slog.Default()), metrics.NewStream(registry), nil, "auto")
+	env, m := domain.NewEnv(&limits, now, s, slog.Default()), metrics.NewStream(registry)
+	d := stream.New(env, m, nil, "auto")
+	consumers := consumer.New(env, m, d, queue.New(env, metrics.NewQueue(registry), [32]byte{}))
 	if err := s.Open(engine, d); err != nil {
 		b.Fatal(err)
 	}
-	return &bench{s, dispatch.New(limits, dispatch.Handlers{Stream: d})}
+	return &bench{s, dispatch.New(limits, dispatch.Handlers{Stream: consumers.Handler()})}
 }
 
 // caller is a session that waits for each reply, and copies it as the queue of a session does.

@@ -31,6 +31,9 @@ type Domain struct {
 	RetentionPaused func() bool
 	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
 	Format func() uint64
+	// Lend makes a body readable like a file, or reports that there is no room for it (S-83). It must
+	// be set before a session reads.
+	Lend func(family uint32, body []byte) (store.File, bool)
 }
 
 // New returns a domain without resources. errorForm is the setting stream_error_form.
@@ -148,11 +151,17 @@ func resourcesOf(f *family) domain.Ordered[*resource] { return f.resources }
 // Streams lists resources for the admin interface.
 func (d *Domain) Streams(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Stream) bool) error {
 	return domain.ListTable(ctx, d.Durable, number, yield, resourcesOf, func(r *resource) (adminapi.Stream, bool) {
-		item := adminapi.Stream{Route: r.route.Text(), First: r.start(), Next: r.readable}
+		if r.readable <= r.deleted || !sel.Matches(r.route) {
+			return adminapi.Stream{}, false
+		}
+		rule := d.Find(number).Family.rule(r.route)
+		item := adminapi.Stream{
+			Route: r.route.Text(), First: r.start(), Next: r.readable, MaxAgeSeconds: rule.Age.Seconds(), MaxBytes: rule.Bytes,
+		}
 		if r.start() < r.readable {
 			item.Bytes = r.bytes - r.unflushed - r.deletedBytes
 			item.OldestSeconds = max(d.Clock.Wall().Sub(time.UnixMilli(int64(r.oldestMs))), 0).Round(time.Millisecond).Seconds()
 		}
-		return item, r.readable > r.deleted && sel.Matches(r.route)
+		return item, true
 	})
 }

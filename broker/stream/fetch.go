@@ -106,7 +106,12 @@ func (p *page) answerFetch(call peer.Call) {
 			"%d records were removed before they were read: reading can continue at position %d", p.removed, p.next))
 	case len(p.items) == 0 && p.removed == 0 && p.parkAtEnd(call):
 	default:
-		p.value = domain.Append(p.value[:0], p.fetchReply())
+		reply, err := p.fetchReply()
+		if err != nil {
+			f.Decline(q.session, call, wire.CodeStreamBusy, err.Error())
+			return
+		}
+		p.value = domain.Append(p.value[:0], reply)
 		q.session.Reply(call, p.value)
 	}
 }
@@ -156,7 +161,7 @@ func (p *page) reach(offset uint64) bool {
 	return p.passRemoved(offset) && (p.removed == 0 || !p.fetch.failOnRemoved)
 }
 
-func (p *page) fetchReply() domain.Message {
+func (p *page) fetchReply() (domain.Message, error) {
 	p.fetched, p.headers = p.fetched[:0], p.headers[:0]
 	for i := range p.items {
 		e := &p.items[i].Content.Stored.Entry
@@ -176,11 +181,11 @@ func (p *page) fetchReply() domain.Message {
 		DataID: p.family.Store.DataID(), Next: p.next, End: p.end, Removed: p.removed, Records: p.fetched, Files: p.files, HasFiles: len(p.files) > 0,
 	}
 	if !p.typed || p.bytes <= uint64(bounds.ReplyValueMax-pageFrame) {
-		return reply
+		return reply, nil
 	}
 	rec, r := p.stored[0], &p.fetched[0] // only a page's first record can exceed it
 	files, _ := p.family.FilesFor(p.reader, rec.files())
-	return p.family.fitReply(show(p.reader, rec, files), func(x shown) domain.Message {
+	return p.family.fitReply(p.reader, show(p.reader, rec, files), func(x shown) domain.Message {
 		r.Body, r.Discriminator = x.body, x.discriminator
 		reply.Files, reply.HasFiles = domain.ListFiles(p.files[:0], 0, x.files), x.files.Any()
 		return reply

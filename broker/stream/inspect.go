@@ -3,6 +3,7 @@ package stream
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -33,6 +34,15 @@ func (d *Domain) Usage(number uint32, use domain.Use) {
 	})
 }
 
+func settingsOf(f *family) domain.Ordered[setting] { return f.settings.byPath }
+
+// Settings lists the retention that clients have set, also for streams without records.
+func (d *Domain) Settings(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.RetentionSetting) bool) error {
+	return domain.ListTable(ctx, d.Durable, number, yield, settingsOf, func(s setting) (adminapi.RetentionSetting, bool) {
+		return adminapi.RetentionSetting{Route: s.route.Text(), MaxAgeSeconds: s.age.Seconds(), MaxBytes: s.bytes}, sel.Matches(s.route)
+	})
+}
+
 // Records lists the synced records of a stream before an offset, newest first, with the first maxBytes of each body and metadata.
 func (d *Domain) Records(ctx context.Context, number uint32, r pattern.Route, before uint64, maxBytes int, yield func(adminapi.StreamRecord) bool) error {
 	err := d.Available(store.Reading)
@@ -58,6 +68,9 @@ func (d *Domain) Records(ctx context.Context, number uint32, r pattern.Route, be
 			Offset: rec.offsets(key)[inResource], CreatedAt: domain.FormatMs(int64(rec.createdMs())), Discriminator: string(discriminator),
 			Metadata: domain.Excerpt(metadata, maxBytes), Body: domain.Excerpt(body, maxBytes), Size: uint64(len(body)) + files.Body.Size,
 			LargeBody: files.Body.Present(), HasAttachment: files.Attachment.Present(), AttachmentSize: files.Attachment.Size,
+		}
+		for _, h := range rec.appendHeaders(nil) { // the scan reuses the record's memory
+			item.Headers = append(item.Headers, adminapi.MessageHeader{Name: strings.Clone(h.Key), Value: strings.Clone(h.Value)})
 		}
 		if ctx.Err() != nil || horizon.hides(rec) || !yield(item) {
 			break

@@ -159,6 +159,8 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 				switch m, err := reply(); {
 				case errors.Is(err, domain.ErrUnfetchable):
 					f.Decline(s, call, wire.CodeAttachmentUnsupported, err.Error())
+				case errors.Is(err, errNoLoan):
+					f.Decline(s, call, wire.CodeStreamBusy, err.Error())
 				case err != nil:
 					f.DeclineCorrupt(s, call, "a record of the stream")
 				default:
@@ -202,7 +204,7 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 			if !fetchable {
 				return nil, domain.ErrUnfetchable
 			}
-			return f.fitReply(show(s, rec, files), func(x shown) domain.Message {
+			return f.fitReply(s, show(s, rec, files), func(x shown) domain.Message {
 				e := narrow(entry(at, rec))
 				e.Body = x.body
 				return &wire.StreamLastReply{
@@ -210,7 +212,7 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 					Discriminator: x.discriminator, HasDiscriminator: x.discriminator != "",
 					Headers: x.headers, HasHeaders: len(x.headers) > 0,
 				}
-			}), nil
+			})
 		}
 	})
 }

@@ -141,9 +141,10 @@ func (f *family) noRoomFor(next, former setting) string {
 // returns the change of its row, which the caller submits before it releases the lock.
 func (f *family) changeSetting(s setting) (batch store.Batch) {
 	switch former := f.settings.put(s); {
+	case s.age == former.age && s.bytes == former.bytes:
 	case s.any():
 		batch.Set(store.StreamRetention.Key(f.Number, s.route.Path(), nil), s.encode())
-	case former.any():
+	default:
 		batch.Delete(store.StreamRetention.Key(f.Number, s.route.Path(), nil))
 	}
 	return batch

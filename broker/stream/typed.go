@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"errors"
+
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
@@ -46,13 +48,28 @@ func show(s peer.Session, rec record, files store.Files) shown {
 	return shown{body, files, codec.Alias(discriminator), rec.appendHeaders(nil)}
 }
 
-// fitReply returns the reply that build makes of one record, within reply_value_max.
-func (f *family) fitReply(x shown, build func(shown) domain.Message) domain.Message {
-	if m := build(x); fitsOneReply(m) {
-		return m
+// errNoLoan is the error of a read whose record has to be sent as a large body, if there is no room
+// for that at present.
+var errNoLoan = errors.New("the record's body must be fetched separately, and attachment_loan_bytes_max is reached")
+
+// fitReply returns the reply that build makes of one record, within reply_value_max. If the record
+// is too large for that, its body becomes a large body. If that is not enough, or the session cannot
+// fetch one, its type gives way.
+func (f *family) fitReply(s peer.Session, x shown, build func(shown) domain.Message) (domain.Message, error) {
+	if m := build(x); x.discriminator == "" || fitsOneReply(m) {
+		return m, nil
 	}
-	x.discriminator = typeTooLong
-	return build(x)
+	moved := x
+	moved.body, moved.files.Body = nil, store.File{Size: uint64(len(x.body))}
+	if len(x.body) == 0 || !s.Wants(wire.CapTransfer) || !fitsOneReply(build(moved)) {
+		x.discriminator = typeTooLong
+		return build(x), nil
+	}
+	var lent bool
+	if moved.files.Body, lent = f.domain.Lend(f.Number, x.body); !lent {
+		return nil, errNoLoan
+	}
+	return build(moved), nil
 }
 
 func fitsOneReply(m domain.Message) bool {

@@ -29,6 +29,7 @@ func TestAuditNamesWhoDidWhat(t *testing.T) {
 	}
 	ask(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("private")})
 	ask(wire.TypeQueueConfigure, &wire.QueueConfigureRequest{Route: jobQueue, Paused: true, HasPaused: true, HasConcurrency: true})
+	ask(wire.TypeStreamSetRetention, &wire.StreamSetRetentionRequest{Route: "stream://r/a/ledger", MaxAge: 60, HasMaxAge: true})
 	ask(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobQueue, MessageID: 1})
 	ask(wire.TypeQueuePurge, &wire.QueuePurgeRequest{Route: jobQueue})
 	ask(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: "stream://r/a/ledger"})
@@ -57,6 +58,7 @@ func TestAuditNamesWhoDidWhat(t *testing.T) {
 		"sign_in" + client + "listener=http with=connect":                                                                  1,
 		"denial" + client + "access=read route=kv://r/hr/salaries":                                                         bounds.AuditSourceEventsMax,
 		"policy_change" + client + "operation=queue.configure route=" + jobQueue + " settings=Paused=true Concurrency=0":   1,
+		"policy_change" + client + "operation=stream.set_retention route=stream://r/a/ledger settings=MaxAge=60":           1,
 		"deletion" + client + "operation=queue.cancel route=" + jobQueue + " id=1":                                         1,
 		"deletion" + client + "operation=queue.purge route=" + jobQueue:                                                    1,
 		"deletion" + client + "operation=stream.delete route=stream://r/a/ledger":                                          1,

@@ -374,8 +374,12 @@ var refusals = /* @__PURE__ */ numbered({
     // 1013
     /* @__PURE__ */ meaning("kv.busy", BrokerUnavailableError, "backoff"),
     // 1014
-    /* @__PURE__ */ meaning("kv.version_conflict", KvVersionConflictError)
+    /* @__PURE__ */ meaning("kv.version_conflict", KvVersionConflictError),
     // 1015
+    /* @__PURE__ */ meaning("kv.not_an_integer", KvError),
+    // 1016
+    /* @__PURE__ */ meaning("kv.hold_lost", KvError)
+    // 1017
   ],
   2001: [
     /* @__PURE__ */ meaning("stream.concurrency_conflict", StreamError),
@@ -408,8 +412,14 @@ var refusals = /* @__PURE__ */ numbered({
     // 2014
     /* @__PURE__ */ meaning("stream.log_replaced", StreamError),
     // 2015
-    /* @__PURE__ */ meaning("stream.records_removed", StreamError)
+    /* @__PURE__ */ meaning("stream.records_removed", StreamError),
     // 2016
+    /* @__PURE__ */ meaning("stream.consumer_not_found", StreamError),
+    // 2017
+    /* @__PURE__ */ meaning("stream.consumer_conflict", StreamError),
+    // 2018
+    /* @__PURE__ */ meaning("stream.invalid_setting", StreamError)
+    // 2019
   ],
   3001: [
     /* @__PURE__ */ meaning("notice.invalid_route", NoticeError),
@@ -1048,7 +1058,13 @@ var Capability = {
   /** TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT. */
   tokenRefresh: 134217728n,
   /** Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds. */
-  jobControl: 268435456n
+  jobControl: 268435456n,
+  /** Stream consumers, retention at run time, and the types and headers of records. */
+  streamControl: 536870912n,
+  /** Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys. */
+  kvControl: 1073741824n,
+  /** Headers of RPC calls. */
+  callHeaders: 2147483648n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1469,7 +1485,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x4a3e75f04f64e600n;
+var specFingerprint = 0xc9deb92c42069e34n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1767,6 +1783,12 @@ classify("request", [
   112,
   113,
   114,
+  115,
+  116,
+  117,
+  118,
+  119,
+  120,
   200,
   202,
   203,
@@ -1814,6 +1836,12 @@ classify("request", [
   612,
   613,
   614,
+  615,
+  616,
+  617,
+  618,
+  619,
+  620,
   700,
   701,
   702,
@@ -9336,10 +9364,11 @@ var RecordsView = class extends ContentView {
     super(connection2, records);
   }
   describe(item) {
-    const { offset, created_at, discriminator, metadata, body } = item;
+    const { offset, created_at, discriminator, headers = [], metadata, body } = item;
     return {
       title: `Record ${offset}`,
       facts: [["Committed", moment(created_at)], ["Type", discriminator || "\u2013"], ...payloadFacts("Body", item)],
+      headers: headers.map(({ name, value }) => [name, value]),
       contents: { ...bodyContent("Body", body, item), ...metadata ? { Metadata: metadata } : {} }
     };
   }

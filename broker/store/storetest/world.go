@@ -127,6 +127,7 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
 	streamMetrics := metrics.NewStream(w.registry)
 	w.Stream = stream.New(env, streamMetrics, w.options.Retention, "auto")
+	w.Stream.Lend = w.Attachment.Lend
 	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
 	w.Consumer = consumer.New(env, streamMetrics, w.Stream, w.Queue)
 	w.commit = commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: w.KV, Stream: w.Stream, Queue: w.Queue})

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
 id: STREAM-DENIED
 title: a writer needs no permission to read, a reader needs it for all that its selector matches, and families share no stream
-proves: [S-02, S-19, S-41, S-76, A-24]
-refuses: [S-41, S-76, A-37]
+proves: [S-02, S-19, S-41, S-76, S-82, A-24]
+refuses: [S-41, S-76, S-82, A-37]
 codes: [STREAM_UNAUTHORIZED]
 auth: [token]
 auth_reason: it is about tokens
@@ -37,6 +37,8 @@ steps:
   - {do: stream.fetch, on: writer, args: {selector: $R, position: 0, limit: 1, wait: 0, known_end: 0, fail_on_removed: false}, err: $denied}
   - {do: stream.locate, on: writer, args: {selector: $R}, err: $denied}
   - {do: stream.delete, on: writer, args: {route: $R}, err: $denied}
+  - {do: stream.set_retention, on: writer, args: {route: $R, max_age: 60}, err: $denied}
   - {mint: owns, permissions: ["$R#*"]}
   - {peer: owner, token: $owns}
+  - {do: stream.set_retention, on: owner, args: {route: $R, max_age: 60}}
   - {do: stream.delete, on: owner, args: {route: $R}}

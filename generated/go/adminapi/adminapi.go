@@ -479,7 +479,7 @@ type DeadLetter struct {
 	AttachmentSize uint64 `json:"attachment_size,omitempty"`
 }
 
-// MessageHeader is an object: one header of a message.
+// MessageHeader is an object: one header of a message or record.
 type MessageHeader struct {
 	// The name.
 	Name string `json:"name"`
@@ -495,10 +495,35 @@ type Stream struct {
 	First uint64 `json:"first"`
 	// The last readable offset plus one.
 	Next uint64 `json:"next"`
-	// Bytes of bodies, metadata and discriminators.
+	// Bytes of bodies, metadata, discriminators and headers.
 	Bytes uint64 `json:"bytes"`
 	// Age of the oldest record.
 	OldestSeconds float64 `json:"oldest_seconds"`
+	// The age at which a record is removed, by the operator's rules or the stream's own limit.
+	MaxAgeSeconds float64 `json:"max_age_seconds,omitempty"`
+	// The size above which the oldest records are removed, by the operator's rules or the stream's own limit.
+	MaxBytes uint64 `json:"max_bytes,omitempty"`
+}
+
+// RetentionSettings is an object: a listing.
+type RetentionSettings struct {
+	// The items.
+	Settings []RetentionSetting `json:"settings"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// RetentionSetting is an object: the limits that a client has set for one stream. A stricter rule of the operator
+// overrides them.
+type RetentionSetting struct {
+	// Concrete route.
+	Route string `json:"route"`
+	// The age at which a record is removed.
+	MaxAgeSeconds float64 `json:"max_age_seconds,omitempty"`
+	// The size above which the oldest records are removed.
+	MaxBytes uint64 `json:"max_bytes,omitempty"`
 }
 
 // Schedule is an object: one definition.
@@ -1107,6 +1132,8 @@ type StreamRecord struct {
 	CreatedAt string `json:"created_at"`
 	// Its type, or empty.
 	Discriminator string `json:"discriminator"`
+	// Its headers, if it has any.
+	Headers []MessageHeader `json:"headers,omitempty"`
 	// Its metadata in base64, cut to max_bytes.
 	Metadata string `json:"metadata"`
 	// Its body in base64, cut to max_bytes.

@@ -554,6 +554,9 @@ const (
 	// AttachmentOpenMax: open files, per broker. An operator may change it. Beyond it: the least recently used file is
 	// closed.
 	AttachmentOpenMax = 256
+	// AttachmentLoanBytesMax: bytes of the bodies, plus 256 each, per broker. An operator may change it. Beyond it: bodies
+	// that have been read are dropped; if there are none, FETCH and LAST get 2014 until one is read or idle.
+	AttachmentLoanBytesMax = 67108864
 	// AttachmentIdleMs: ms without a block, per pipe, or file that no message names. An operator may change it. Beyond it:
 	// it is removed.
 	AttachmentIdleMs = 60000
@@ -673,7 +676,7 @@ const (
 	// RPCCancelGraceMs: ms, per cancelled call. An operator may change it. Beyond it: close the worker session, unless it
 	// has asked for slow_handlers.
 	RPCCancelGraceMs = 5000
-	// StreamRecordBytesMax: bytes, route + body + metadata, per 601. Beyond it: 2013.
+	// StreamRecordBytesMax: bytes, route + body + metadata + headers, per 601. Beyond it: 2013.
 	StreamRecordBytesMax = 65403
 	// StreamOpaqueDataMax: bytes, per data in 600, 602 replies. Beyond it: cannot be encoded.
 	StreamOpaqueDataMax = 65530
@@ -1124,6 +1127,7 @@ var All = []Bound{
 	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
 	{Name: "attachment_pipe_floor_bytes", Default: AttachmentPipeFloorBytes, Least: 1, Unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002, unless attachment_pipe_bytes_max has room", Because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."},
 	{Name: "attachment_open_max", Default: AttachmentOpenMax, Least: 1, Unit: "open files", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the least recently used file is closed", Because: "Connections need the file descriptors too."},
+	{Name: "attachment_loan_bytes_max", Default: AttachmentLoanBytesMax, Least: 65791, Unit: "bytes of the bodies, plus 256 each", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "bodies that have been read are dropped; if there are none, FETCH and LAST get 2014 until one is read or idle", Because: "A stream record that fits no reply with its type is held in memory until its reader has fetched the body."},
 	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
 	{Name: "ticket_bytes_max", Default: TicketBytesMax, Unit: "bytes", Scope: "ticket", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The broker makes tickets, and a client must be able to present one in CONNECT."},
 	{Name: "ticket_sessions_max", Default: TicketSessionsMax, Unit: "sessions", Scope: "ticket", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is closed with `ticket reused`", Because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."},
@@ -1176,7 +1180,7 @@ var All = []Bound{
 	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "pause in a call without a timeout of its own", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "only that request needs to fail"},
 	{Name: "rpc_budget_ms_max", Default: RPCBudgetMsMax, Unit: "ms", Scope: "302 ext", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
 	{Name: "rpc_cancel_grace_ms", Default: RPCCancelGraceMs, Least: 1, Unit: "ms", Scope: "cancelled call", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close the worker session, unless it has asked for slow_handlers", Because: "a handler that ignores cancellation would keep its credit forever"},
-	{Name: "stream_record_bytes_max", Default: StreamRecordBytesMax, Unit: "bytes, route + body + metadata", Scope: "601", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
+	{Name: "stream_record_bytes_max", Default: StreamRecordBytesMax, Unit: "bytes, route + body + metadata + headers", Scope: "601", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
 	{Name: "stream_opaque_data_max", Default: StreamOpaqueDataMax, Unit: "bytes", Scope: "data in 600, 602 replies", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "cannot be encoded", Because: "only that request needs to fail"},
 	{Name: "stream_ingest_metadata_max", Default: StreamIngestMetadataMax, Least: 1, Unit: "bytes", Scope: "600", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2010", Because: "only that request needs to fail"},
 	{Name: "stream_discriminator_bytes_max", Default: StreamDiscriminatorBytesMax, Unit: "bytes", Scope: "601, filter strings", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "601: 2010; filter: 2007", Because: "only that request needs to fail"},

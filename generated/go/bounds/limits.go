@@ -133,6 +133,7 @@ type Limits struct {
 	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
 	AttachmentPipeFloorBytes       int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
 	AttachmentOpenMax              int64 // open files
+	AttachmentLoanBytesMax         int64 // bytes of the bodies, plus 256 each
 	AttachmentIdleMs               int64 // ms without a block
 	SDKAttachmentsMax              int64 // transfers of one kind
 	SDKBodyMax                     int64 // bytes
@@ -320,6 +321,7 @@ func Default() Limits {
 		AttachmentPipeBytesMax:         AttachmentPipeBytesMax,
 		AttachmentPipeFloorBytes:       AttachmentPipeFloorBytes,
 		AttachmentOpenMax:              AttachmentOpenMax,
+		AttachmentLoanBytesMax:         AttachmentLoanBytesMax,
 		AttachmentIdleMs:               AttachmentIdleMs,
 		SDKAttachmentsMax:              SDKAttachmentsMax,
 		SDKBodyMax:                     SDKBodyMax,
@@ -664,6 +666,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.AttachmentPipeFloorBytes
 	case "attachment_open_max":
 		return &l.AttachmentOpenMax
+	case "attachment_loan_bytes_max":
+		return &l.AttachmentLoanBytesMax
 	case "attachment_idle_ms":
 		return &l.AttachmentIdleMs
 	case "sdk_attachments_max":

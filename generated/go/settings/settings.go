@@ -64,6 +64,7 @@ const (
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"     // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"         // removes every message of a queue, reserved ones too, and the records of its finished jobs
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
+	AdminPathStreamRetention     = "/v1/streams/retention"    // the retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"         // removes records from the front of streams
 	AdminPathSchedules           = "/v1/schedules"            // a family's schedules with their next and last run times. One listing runs at a time; others wait for it
 	AdminPathRevocations         = "/v1/revocations"          // the revoked subjects and token ids of a family
@@ -134,6 +135,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/purge":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route"}},
 	"/v1/streams":              {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/streams/retention":    {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/streams/drop":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "selector", "before", "dry_run"}},
 	"/v1/schedules":            {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/revocations":          {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family"}},

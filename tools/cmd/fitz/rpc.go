@@ -14,6 +14,7 @@ type callCmd struct {
 	Route   string        `arg:"" help:"rpc://a/b/..., of any depth."`
 	Body    bytesArg      `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
 	Timeout time.Duration `placeholder:"DURATION" help:"Timeout for the whole call; the broker allows at most its rpc_deadline_ms. Without it the call lasts while frames keep coming."`
+	Header  []bytesArg    `sep:"none" placeholder:"NAME=VALUE" help:"A header of the call. Repeat the flag for several."`
 
 	Attach   attachFlag       `embed:""`
 	Target   attachmentTarget `embed:""`
@@ -37,6 +38,10 @@ func (c *callCmd) Run(a *app) error {
 	if err := checkRoute(&route.RPC, c.Route); err != nil {
 		return err
 	}
+	headers, err := parseHeaders(c.Header)
+	if err != nil {
+		return err
+	}
 	p, err := c.Target.prepare(a, output{Encoding: c.Encoding, Raw: !c.Encoding.used()})
 	if err != nil {
 		return err
@@ -51,7 +56,7 @@ func (c *callCmd) Run(a *app) error {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		call := func(sink io.Writer) error { return c.call(ctx, p, client, body, source, sink) }
+		call := func(sink io.Writer) error { return c.call(ctx, p, client, body, headers, source, sink) }
 		if c.Target.given() {
 			return c.Target.write(a, call)
 		}
@@ -60,8 +65,10 @@ func (c *callCmd) Run(a *app) error {
 }
 
 // call prints the frames of the response. The source and the sink of attachments may be nil.
-func (c *callCmd) call(ctx context.Context, p *printer, client *fitz.Client, body []byte, source *upload, sink io.Writer) error {
-	o := &fitz.CallOptions{Timeout: c.Timeout, Download: sink}
+func (c *callCmd) call(
+	ctx context.Context, p *printer, client *fitz.Client, body []byte, headers fitz.Headers, source *upload, sink io.Writer,
+) error {
+	o := &fitz.CallOptions{Timeout: c.Timeout, Headers: &headers, Download: sink}
 	bar := &progress{stop: func() {}}
 	switch {
 	case source != nil:

@@ -76,6 +76,7 @@ var uses = []use{
 	{command: "stream info", args: "stream://r/a/k"},
 	{command: "stream ls", args: "stream://** @"},
 	{command: "stream drop", args: "stream://** @ --before 1"},
+	{command: "stream retention", args: "stream://r/a/k --max-age 1h --yes", changes: wire.TypeStreamSetRetention},
 	{command: "stream delete", args: "stream://r/a/k --yes", changes: wire.TypeStreamDelete},
 	{command: "commit", args: "-", input: "kv put kv://r/a/k e f", changes: wire.TypeCommitApply},
 	{command: "schedule create", args: "schedule://r/a/k/o *~*~*~*~*", changes: wire.TypeScheduleDefine},

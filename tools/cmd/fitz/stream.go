@@ -18,10 +18,11 @@ import (
 )
 
 type appendCmd struct {
-	Route  string  `arg:"" help:"stream://realm/area/resource"`
-	Bodies bodies  `embed:""`
-	Type   string  `placeholder:"T" help:"Type of the records, which readers can filter on."`
-	Expect *uint64 `placeholder:"N" help:"Fail unless N is the next offset of the stream, or if another writer appends between the lines."`
+	Route  string     `arg:"" help:"stream://realm/area/resource"`
+	Bodies bodies     `embed:""`
+	Type   string     `placeholder:"T" help:"Type of the records, which readers can filter on."`
+	Header []bytesArg `sep:"none" placeholder:"NAME=VALUE" help:"A header of the records. Repeat the flag for several."`
+	Expect *uint64    `placeholder:"N" help:"Fail unless N is the next offset of the stream, or if another writer appends between the lines."`
 }
 
 // Help is the long help text.
@@ -40,8 +41,12 @@ func (c *appendCmd) Run(a *app) error {
 	if len(c.Type) > bounds.StreamDiscriminatorBytesMax {
 		return usage("--type: at most %d bytes fit", bounds.StreamDiscriminatorBytesMax)
 	}
+	headers, err := parseHeaders(c.Header)
+	if err != nil {
+		return err
+	}
 	return c.Bodies.store(a, c.Route, func(client *fitz.Client, attachment *fitz.Attachment) lineStore {
-		w := &appender{app: a, appendCmd: c, streams: client.Stream(), most: bounds.StreamBatchEventsMax}
+		w := &appender{app: a, appendCmd: c, streams: client.Stream(), headers: headers, most: bounds.StreamBatchEventsMax}
 		if attachment != nil {
 			return w.attached(client, *attachment)
 		}
@@ -60,6 +65,7 @@ type appender struct {
 	*app
 	*appendCmd
 	streams *fitz.StreamClient
+	headers map[string]string
 	most    int    // records of a commit
 	next    uint64 // offset at which the next commit is expected
 	placed  bool   // next is known
@@ -68,7 +74,7 @@ type appender struct {
 func (w *appender) entries(bodies [][]byte) []fitz.StreamEntry {
 	entries := make([]fitz.StreamEntry, min(len(bodies), w.most))
 	for i := range entries {
-		entries[i] = fitz.StreamEntry{Body: bodies[i], Type: w.Type}
+		entries[i] = fitz.StreamEntry{Body: bodies[i], Type: w.Type, Headers: w.headers}
 	}
 	return entries
 }
@@ -193,6 +199,12 @@ func (p *printer) record(r fitz.StreamRecord, dataID uint64) error {
 	if dataID != 0 {
 		object["data_id"] = dataID
 	}
+	if r.Type != "" {
+		object["type"] = r.Type
+	}
+	if len(r.Headers) > 0 {
+		object["headers"] = r.Headers
+	}
 	if len(r.Metadata) > 0 {
 		withBytes(object, "metadata", r.Metadata)
 	}
@@ -263,8 +275,9 @@ func (c *infoCmd) Run(a *app) error {
 }
 
 type streamLsCmd struct {
-	Selector string      `arg:"" optional:"" default:"stream://**" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	In       familyAdmin `embed:""`
+	Selector  string      `arg:"" optional:"" default:"stream://**" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
+	Retention bool        `help:"List the limits that were set with \"fitz stream retention\" instead, also those of streams without records."`
+	In        familyAdmin `embed:""`
 }
 
 // Help is the long help text.
@@ -278,6 +291,9 @@ func (c *streamLsCmd) Run(a *app) error {
 		return err
 	}
 	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		if c.Retention {
+			return c.listRetention(ctx, a, k)
+		}
 		t := a.table("ROUTE", "FIRST", "NEXT", "SIZE", "OLDEST")
 		return t.end(listing(ctx, k, settings.AdminPathStreams, c.In.query("selector", c.Selector), func(s adminapi.Stream) error {
 			return t.add(s, s.Route, s.First, s.Next, display.Size(s.Bytes), display.Age(s.OldestSeconds))

@@ -31,7 +31,7 @@ type readCmd struct {
 // Help is the long help text.
 func (*readCmd) Help() string {
 	return `Each body is printed unchanged, followed by a newline. Control characters are escaped only on a terminal. --json adds the route, offset,
-time, metadata, and the position and data_id from which to resume after the record.
+time, type, headers, metadata, and the position and data_id from which to resume after the record.
 
 Records that retention or a delete has removed are skipped, with a line on standard error. The exit code is 1 if the broker's data is
 restored or replaced, because positions then mean other records.`

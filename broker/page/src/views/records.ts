@@ -35,10 +35,11 @@ export class RecordsView extends ContentView<StreamRecord> {
   }
 
   protected describe(item: StreamRecord): Detail {
-    const { offset, created_at, discriminator, metadata, body } = item;
+    const { offset, created_at, discriminator, headers = [], metadata, body } = item;
     return {
       title: `Record ${offset}`,
       facts: [['Committed', moment(created_at)], ['Type', discriminator || '–'], ...payloadFacts('Body', item)],
+      headers: headers.map(({ name, value }) => [name, value]),
       contents: { ...bodyContent('Body', body, item), ...(metadata ? { Metadata: metadata } : {}) },
     };
   }

@@ -692,6 +692,9 @@ pub const ATTACHMENT_PIPE_FLOOR_BYTES: u64 = 7864320;
 /// Open files, per broker.
 pub const ATTACHMENT_OPEN_MAX: u64 = 256;
 
+/// Bytes of the bodies, plus 256 each, per broker.
+pub const ATTACHMENT_LOAN_BYTES_MAX: u64 = 67108864;
+
 /// Ms without a block, per pipe, or file that no message names.
 pub const ATTACHMENT_IDLE_MS: u64 = 60000;
 
@@ -848,7 +851,7 @@ pub const RPC_BUDGET_MS_MAX: u64 = 86400000;
 /// Ms, per cancelled call.
 pub const RPC_CANCEL_GRACE_MS: u64 = 5000;
 
-/// Bytes, route + body + metadata, per 601.
+/// Bytes, route + body + metadata + headers, per 601.
 pub const STREAM_RECORD_BYTES_MAX: u64 = 65403;
 
 /// Bytes, per data in 600, 602 replies.

@@ -693,6 +693,9 @@ export const attachmentPipeFloorBytes = 7864320;
 /** Open files, per broker. */
 export const attachmentOpenMax = 256;
 
+/** Bytes of the bodies, plus 256 each, per broker. */
+export const attachmentLoanBytesMax = 67108864;
+
 /** Ms without a block, per pipe, or file that no message names. */
 export const attachmentIdleMs = 60000;
 
@@ -849,7 +852,7 @@ export const rpcBudgetMsMax = 86400000;
 /** Ms, per cancelled call. */
 export const rpcCancelGraceMs = 5000;
 
-/** Bytes, route + body + metadata, per 601. */
+/** Bytes, route + body + metadata + headers, per 601. */
 export const streamRecordBytesMax = 65403;
 
 /** Bytes, per data in 600, 602 replies. */

@@ -702,6 +702,9 @@ internal static class Bounds
     /// <summary>Open files, per broker.</summary>
     public const int AttachmentOpenMax = 256;
 
+    /// <summary>Bytes of the bodies, plus 256 each, per broker.</summary>
+    public const int AttachmentLoanBytesMax = 67108864;
+
     /// <summary>Ms without a block, per pipe, or file that no message names.</summary>
     public const int AttachmentIdleMs = 60000;
 
@@ -858,7 +861,7 @@ internal static class Bounds
     /// <summary>Ms, per cancelled call.</summary>
     public const int RpcCancelGraceMs = 5000;
 
-    /// <summary>Bytes, route + body + metadata, per 601.</summary>
+    /// <summary>Bytes, route + body + metadata + headers, per 601.</summary>
     public const int StreamRecordBytesMax = 65403;
 
     /// <summary>Bytes, per data in 600, 602 replies.</summary>

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xe48683bb1acacd11;
+    public const ulong SpecFingerprint = 0x7b9f9a916784929a;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

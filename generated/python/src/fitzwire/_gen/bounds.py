@@ -697,6 +697,9 @@ ATTACHMENT_PIPE_FLOOR_BYTES: Final = 7864320
 ATTACHMENT_OPEN_MAX: Final = 256
 """Open files, per broker."""
 
+ATTACHMENT_LOAN_BYTES_MAX: Final = 67108864
+"""Bytes of the bodies, plus 256 each, per broker."""
+
 ATTACHMENT_IDLE_MS: Final = 60000
 """Ms without a block, per pipe, or file that no message names."""
 
@@ -854,7 +857,7 @@ RPC_CANCEL_GRACE_MS: Final = 5000
 """Ms, per cancelled call."""
 
 STREAM_RECORD_BYTES_MAX: Final = 65403
-"""Bytes, route + body + metadata, per 601."""
+"""Bytes, route + body + metadata + headers, per 601."""
 
 STREAM_OPAQUE_DATA_MAX: Final = 65530
 """Bytes, per data in 600, 602 replies."""

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+const retentionAgeMax = bounds.StreamRetentionAgeSecsMax * time.Second
+
+type retentionCmd struct {
+	Route    string        `arg:"" help:"stream://realm/area/resource"`
+	MaxAge   time.Duration `name:"max-age" placeholder:"DURATION" help:"Remove records at this age, in whole seconds (0: only by the operator's rules)."`
+	MaxBytes *string       `name:"max-bytes" placeholder:"SIZE" help:"Remove the oldest records above this size, such as 500MB (0: only by the operator's rules)."`
+	Confirm  confirmation  `embed:""`
+}
+
+// Help is the long help text.
+func (*retentionCmd) Help() string {
+	return `Only the given limits change, and without any the command shows those that apply. Records beyond a limit are deleted for good, at
+once and from then on. A limit cannot be above the operator's stream_retention. The stream need not exist, and deleting it
+removes its limits. It needs a grant that ends in #*.`
+}
+
+func (c *retentionCmd) options(a *app) (o fitz.StreamSetRetentionOptions, err error) {
+	if c.MaxAge < 0 || c.MaxAge > retentionAgeMax || c.MaxAge%time.Second != 0 {
+		return o, usage("--max-age must be whole seconds from 0 to %s, not %s", span(retentionAgeMax), c.MaxAge)
+	}
+	o.MaxAge = ifGiven(a, "max-age", c.MaxAge)
+	if c.MaxBytes != nil {
+		size, err := input.Size(*c.MaxBytes)
+		if err != nil {
+			return o, usage("--max-bytes: %v", err)
+		}
+		if size < 0 {
+			return o, usage("--max-bytes must not be negative")
+		}
+		o.MaxBytes = new(uint64(size))
+	}
+	return o, checkRoute(&route.Stream, c.Route)
+}
+
+// Run shows or changes the limits of one stream.
+func (c *retentionCmd) Run(a *app) error {
+	o, err := c.options(a)
+	if err != nil {
+		return err
+	}
+	set := func(ctx context.Context, client *fitz.Client) error {
+		limits, err := client.Stream().SetRetention(ctx, c.Route, &o)
+		if err != nil {
+			return err
+		}
+		object := map[string]any{"route": c.Route, "max_age_seconds": limits.MaxAge.Seconds(), "max_bytes": limits.MaxBytes}
+		return a.printEither(object, fmt.Sprintf("%s  max age %s, max size %s",
+			display.Text(c.Route), ageLimit(limits.MaxAge), sizeLimit(limits.MaxBytes)))
+	}
+	switch {
+	case o == fitz.StreamSetRetentionOptions{}:
+		return a.read(set)
+	case c.Confirm.Yes:
+		return a.change(set)
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Stream(), o) })
+}
+
+// preview prints what the limits would remove at once. Only the admin interface knows a stream's
+// size, so the count is that of the age limit.
+func (c *retentionCmd) preview(ctx context.Context, a *app, streams *fitz.StreamClient, o fitz.StreamSetRetentionOptions) error {
+	info, err := streams.Info(ctx, c.Route)
+	if err != nil {
+		return err
+	}
+	var effects []string
+	object := map[string]any{"removed": false, "records": info.Next - info.First}
+	if c.MaxAge > 0 {
+		young, err := streams.Locate(ctx, c.Route, &fitz.LocateOptions{Since: time.UnixMilli(max(time.Now().Add(-c.MaxAge).UnixMilli(), 1))})
+		if err != nil {
+			return err
+		}
+		count := max(min(young.Position, info.Next), info.First) - info.First
+		object["count"] = count
+		effects = append(effects, fmt.Sprintf("remove records older than %s (%d at once)", span(c.MaxAge), count))
+	} else if o.MaxAge != nil {
+		effects = append(effects, "lift its own age limit")
+	}
+	if o.MaxBytes != nil && *o.MaxBytes > 0 {
+		effects = append(effects, "remove the oldest records above "+sizeLimit(*o.MaxBytes))
+	} else if o.MaxBytes != nil {
+		effects = append(effects, "lift its own size limit")
+	}
+	return a.printEither(object, fmt.Sprintf("%s has %s: would %s; add --yes to confirm",
+		display.Text(c.Route), counted(info.Next-info.First, "record"), strings.Join(effects, ", and ")))
+}
+
+// listRetention prints the limits that clients have set.
+func (c *streamLsCmd) listRetention(ctx context.Context, a *app, k *asker) error {
+	t := a.table("ROUTE", "MAX AGE", "MAX SIZE")
+	query := c.In.query("selector", c.Selector)
+	return t.end(listing(ctx, k, settings.AdminPathStreamRetention, query, func(s adminapi.RetentionSetting) error {
+		return t.add(s, s.Route, ageLimit(time.Duration(s.MaxAgeSeconds)*time.Second), sizeLimit(s.MaxBytes))
+	}))
+}
+
+func ageLimit(age time.Duration) string {
+	if age == 0 {
+		return "none"
+	}
+	return span(age)
+}
+
+func sizeLimit(bytes uint64) string {
+	if bytes == 0 {
+		return "none"
+	}
+	return display.Size(bytes)
+}
