@@ -6,7 +6,6 @@ use std::time::{Duration, SystemTime};
 use crate::base::error::Error;
 use crate::core::method::{checked, encode_route};
 use crate::generated::defaults::RETRY_BACKOFF;
-use crate::generated::errors::Code;
 use crate::generated::methods::{StreamConsumerOrder, StreamConsumerStart, StreamCreateConsumerOptions};
 use crate::generated::names::operation;
 use crate::generated::routes;
@@ -93,7 +92,7 @@ impl StreamClient {
         let mut failures = 0_u32;
         // Creating a consumer again changes nothing, so the request is resent whatever its outcome.
         while let Err(error) = self.create_consumer(queue, selector, options.create.clone()).await {
-            if !error.passes() || error.code() == Code::ProtocolViolation || engine.clock().now() >= until {
+            if !error.is_transient() || engine.clock().now() >= until {
                 return Err(error);
             }
             let paused = engine.pause(engine.delay(RETRY_BACKOFF, failures)).await;

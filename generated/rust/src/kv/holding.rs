@@ -12,6 +12,7 @@ use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
+use crate::base::telemetry::event;
 use crate::core::engine::Engine;
 use crate::core::method::whole_millis;
 use crate::core::service::Service;
@@ -23,6 +24,7 @@ use crate::generated::bounds::KV_WAIT_MS_MAX;
 use crate::generated::defaults::{LOST_MARGIN_MIN, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::kv::{KvExtendRequest, KvHoldRequest, KvReleaseRequest};
+use crate::generated::names::event as name;
 
 /// The holds of a client.
 pub(crate) struct Holds {
@@ -58,10 +60,6 @@ fn lost(route: &str, why: &str, cause: Option<Error>) -> Error {
         None => failure(Code::KvHoldLost, why),
     };
     error.named(KvHoldRequest::NAME, route)
-}
-
-fn is_transient(error: &Error) -> bool {
-    error.is_unsent() || error.passes() && error.code() != Code::ProtocolViolation
 }
 
 /// Returns the latest session, also one that drains, or waits for the next one.
@@ -112,7 +110,7 @@ impl Holding {
                     self.request.holder = new_holder();
                     self.may_hold = false;
                 }
-                _ if is_transient(&error) => {}
+                _ if error.is_transient() => {}
                 _ => return Err(error),
             }
             if rest().is_zero() {
@@ -150,7 +148,7 @@ impl Holding {
         Ok((version, Tenure::new(&self.engine, None, sent, ttl, expired)))
     }
 
-    /// Extends the key until its tenure ends, and then releases it.
+    /// Extends the key until its tenure ends, and then releases it. It reports the events of a lease.
     pub async fn keep(&self, tenure: &Tenure) -> Result<(), Error> {
         let (engine, route) = (&self.engine, &self.request.route);
         tokio::select! {
@@ -159,7 +157,11 @@ impl Holding {
             () = engine.closing.wait() => tenure.release(Some(lost(route, "the client was closed", None))),
             () = self.extend_on(tenure) => {}
         }
-        let Some(delay) = tenure.ended().await.release else { return Ok(()) };
+        let end = tenure.ended().await;
+        if let Some(lost) = &end.lost {
+            event(name::LEASE_LOST, route, 0, Some(lost));
+        }
+        let Some(delay) = end.release else { return Ok(()) };
         engine.clock().at_most(delay, engine.closing.wait()).await;
         self.release().await
     }
@@ -184,6 +186,11 @@ impl Holding {
                 session.exchange(&extension).await
             };
             let result = tenure.renew(self.ttl(), extend, lost_by).await;
+            match &result {
+                _ if tenure.end.happened() => {}
+                Ok(_) => event(name::LEASE_RENEWED, route, 0, None),
+                Err(error) => event(name::LEASE_RENEW_FAILED, route, 0, Some(error)),
+            }
             *lock(&self.failed) = result.err();
         }
     }
@@ -218,7 +225,7 @@ impl Holding {
                         ));
                     }
                     Err(error) if error.is_unsent() => continue,
-                    Err(error) if is_transient(&error) => may_be_released |= error.outcome() != Some(Outcome::Rejected),
+                    Err(error) if error.is_transient() => may_be_released |= error.outcome() != Some(Outcome::Rejected),
                     Err(error) => return Err(error),
                 }
                 engine.clock().at_most(engine.delay(RETRY_BACKOFF, failures), session.ended.wait()).await;
@@ -226,6 +233,11 @@ impl Holding {
             }
         };
         let late = || Err(failure(Code::RequestTimeout, "the release was not confirmed in time"));
-        engine.clock().at_most(engine.options.request_timeout, engine.while_open(release)).await.unwrap_or_else(late)
+        let result = engine.clock().at_most(engine.options.request_timeout, engine.while_open(release)).await;
+        result.unwrap_or_else(late).inspect_err(|error| {
+            if error.code() != Code::KvHoldLost {
+                event(name::LEASE_RELEASE_FAILED, &request.route, 0, Some(error));
+            }
+        })
     }
 }

@@ -41,25 +41,17 @@ impl Watch {
         self.kv.0.engine()
     }
 
-    fn has_changes(&self) -> bool {
-        self.engine().latest().is_some_and(|session| session.can(capability::KV_CONTROL))
-    }
-
     /// Hands the differences to the reader, until an error.
     pub async fn run(mut self) -> Result<(), Error> {
         let checked = KvChangesRequest::check(&self.route).map_err(invalid).and_then(|()| self.engine().refused());
         checked.map_err(|error| error.named(operation::KV_SUBSCRIBE, &self.route))?;
-        if self.has_changes() {
-            match self.follow_changes().await {
-                // A broker without the capability has taken over, as during an upgrade.
-                Err(error) if error.code() == Code::ConnUnsupported && !self.has_changes() => {}
-                // The watch ends with its client as a subscription does.
-                Err(error) if error.code() == Code::ConnClosed => {
-                    return Err(subscription_lost(&self.route, SubscriptionLostReason::ClientClosed, 0, Some(error)));
-                }
-                result => return result,
+        self.follow_changes().await.map_err(|error| {
+            // The watch ends with its client as a subscription does.
+            if error.code() == Code::ConnClosed {
+                return subscription_lost(&self.route, SubscriptionLostReason::ClientClosed, 0, Some(error));
             }
-        }
+            error
+        })?;
         self.follow_hints().await
     }
 
@@ -74,6 +66,7 @@ impl Watch {
         Ok(())
     }
 
+    /// Follows the changes, and returns as soon as the broker lacks the capability, as one may during an upgrade.
     async fn follow_changes(&mut self) -> Result<(), Error> {
         let (engine, wait) = (Arc::clone(self.engine()), Duration::from_millis(KV_WAIT_MS_MAX));
         let mut request = KvChangesRequest {
@@ -82,8 +75,14 @@ impl Watch {
             wait: u32::try_from(KV_WAIT_MS_MAX).unwrap_or(u32::MAX),
             ..Default::default()
         };
-        loop {
-            let mut reply = engine.persist(|| engine.ask_as(KvChangesRequest::NAME, &request, wait, 0)).await?;
+        while engine.latest().is_some_and(|session| session.can(capability::KV_CONTROL)) {
+            let ask = || async {
+                match engine.ask_as(KvChangesRequest::NAME, &request, wait, 0).await {
+                    Err(error) if error.code() == Code::ConnUnsupported => Ok(None),
+                    reply => reply.map(Some),
+                }
+            };
+            let Some(mut reply) = engine.persist(ask).await? else { break };
             request.cursor = std::mem::take(&mut reply.cursor);
             if reply.reset || self.view.is_none() {
                 self.reread().await?;
@@ -96,6 +95,7 @@ impl Watch {
                 Err(error) => return Err(error.named(KvChangesRequest::NAME, &self.route)),
             }
         }
+        Ok(())
     }
 
     /// Returns the states of a reply's keys, after fetching their large values.

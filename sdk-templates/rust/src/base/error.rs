@@ -184,6 +184,12 @@ impl Error {
             || self.code() == Code::RequestTimeout
     }
 
+    /// Whether a call that keeps trying does so after this error. It does not wait for a broker to be repaired or
+    /// upgraded.
+    pub(crate) fn is_transient(&self) -> bool {
+        self.passes() && !matches!(self.code(), Code::ProtocolViolation | Code::ConnUnsupported)
+    }
+
     /// Whether a request failed because its session had ended before it was sent, so that another one can have it.
     pub(crate) fn is_unsent(&self) -> bool {
         self.code() == Code::HandleStale

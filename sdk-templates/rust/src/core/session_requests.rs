@@ -352,7 +352,7 @@ impl Session {
         if !call.kind.traits.may_overtake {
             self.received(state, call.position);
         }
-        if call.follow.is_urgent() || call.parked {
+        if call.follow.is_urgent() || call.kind.traits.waits_for_writer {
             self.fewer.notify_waiters(); // it had no slot to vacate
         }
         if let Some(service) = self.engine.services.for_request(kind)
@@ -496,8 +496,10 @@ impl Session {
     /// Returns as soon as no transaction is open, no service is busy and no call waits for an answer, renewals, queued
     /// acquires and long polls left out.
     pub async fn quiet(&self) {
-        let waits =
-            |call: &Call| call.reply.is_some() && (call.parked || call.in_flight && call.kind.traits.delays_drain);
+        let waits = |call: &Call| {
+            let traits = call.kind.traits;
+            call.reply.is_some() && (traits.waits_for_writer || call.in_flight && traits.delays_drain)
+        };
         let busy =
             |state: &mut State| state.has(Work::Running) || self.engine.services.iter().any(|one| one.busy(state));
         self.until(|state| !busy(state) && !state.calls.values().any(waits)).await;

@@ -62,7 +62,8 @@ pub(crate) async fn ask_to_write<R: Operation>(
     let (engine, route) = (client.engine(), request.subject());
     let attempt = |session: Arc<Session>| async move {
         session.require(request.needs() | needs)?;
-        session.submit(request, Follow::Plain).await?.reply::<R>(request.wait()).await
+        let follow = if request.wait().is_zero() { Follow::Plain } else { Follow::LongPoll };
+        session.submit(request, follow).await?.reply::<R>(request.wait()).await
     };
     let run = async {
         R::check(route).map_err(invalid)?;

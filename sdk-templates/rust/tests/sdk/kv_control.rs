@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use fitzwire::{Client, Code, ConnectOptions, Error, HeldKey, HoldOptions, LeaseState, WriteOptions};
+use fitzwire::{
+    Client, Code, ConnectOptions, Error, HeldKey, HoldOptions, KvIncrementOptions, LeaseState, WriteOptions,
+};
 use futures_util::FutureExt;
 
 use crate::support::jobs::{HOUR, broker, with_client};
@@ -64,6 +66,17 @@ async fn a_drain_waits_for_no_hold_or_watch_and_releases_the_keys() {
     assert!(lost.code() == Code::KvHoldLost && lost.text().contains("closed"), "{lost}");
     let other = fitzwire::connect(broker.url()).await.unwrap();
     assert_eq!(other.kv().get(KEYS, "leader").await.unwrap(), None);
+}
+
+/// W-67.
+#[tokio::test]
+async fn a_drain_waits_for_an_increment() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let (sum, ()) =
+            tokio::join!(client.kv().increment(KEYS, "n", -2, KvIncrementOptions::default()), client.drain());
+        assert_eq!(sum.unwrap(), -2);
+    })
+    .await;
 }
 
 /// K-39.
