@@ -2998,11 +2998,95 @@
   what: stores a key without its time to live
   killed_by: [KV-ONE-REQUEST]
   edits:
-  - file: broker/kv/write.go
+  - file: broker/kv/expiry.go
     find: |-
-      if w.TTLMs > 0 {
+      if ttlMs == 0 {
     put: |-
-      if w.TTLMs > 0 && !fault("kv.ttl-ignored") {
+      if ttlMs == 0 || fault("kv.ttl-ignored") {
+
+- id: kv.changes-ignore-the-prefix
+  side: broker
+  breaks: [K-50]
+  what: tells a watcher of a key outside its prefix
+  killed_by: [KV-CHANGES]
+  edits:
+  - file: broker/kv/index.go
+    find: |-
+      if strings.HasPrefix(key, candidate) {
+    put: |-
+      if strings.HasPrefix(key, candidate) || fault("kv.changes-ignore-the-prefix") {
+
+- id: kv.no-reset
+  side: broker
+  breaks: [K-51]
+  what: tells a watcher nothing of the changes that it has forgotten
+  killed_by: [KV-CHANGES]
+  edits:
+  - file: broker/kv/changes.go
+    find: |-
+      if w.seen < j.forgotten {
+    put: |-
+      if w.seen < j.forgotten && !fault("kv.no-reset") {
+
+- id: kv.get-many-stops
+  side: broker
+  breaks: [K-52]
+  what: returns only the first entry of a GET_MANY
+  killed_by: [KV-INCREMENT]
+  edits:
+  - file: broker/kv/many.go
+    find: |-
+      if room < 0 {
+    put: |-
+      if room < 0 || i > 0 && fault("kv.get-many-stops") {
+
+- id: kv.increment-renews
+  side: broker
+  breaks: [K-53]
+  what: gives an existing key the ttl of an increment
+  killed_by: [KV-INCREMENT]
+  edits:
+  - file: broker/kv/increment.go
+    find: |-
+      if !w.before.present() {
+    put: |-
+      if !w.before.present() || fault("kv.increment-renews") {
+
+- id: kv.transaction-ttl-ignored
+  side: broker
+  breaks: [K-54]
+  what: stores a transaction's key without its time to live
+  killed_by: [KV-INCREMENT]
+  edits:
+  - file: broker/kv/transaction.go
+    find: |-
+      if ttlMs == 0 {
+    put: |-
+      if ttlMs == 0 || fault("kv.transaction-ttl-ignored") {
+
+- id: kv.any-holder
+  side: broker
+  breaks: [K-60, K-61, K-62]
+  what: takes any holder for the one that holds a key
+  killed_by: [KV-HOLD]
+  edits:
+  - file: broker/kv/holds.go
+    find: |-
+      h.holder == id &&
+    put: |-
+      (h.holder == id || fault("kv.any-holder")) &&
+
+- id: kv.extend-ignored
+  side: broker
+  breaks: [K-61, K-63]
+  what: confirms an EXTEND without starting the duration again
+  killed_by: [KV-HOLD]
+  edits:
+  - file: broker/kv/holds.go
+    find: |-
+      h.restart(d.Clock.Now())
+    put: |-
+      if !fault("kv.extend-ignored") { h.restart(d.Clock.Now()) }
 
 - id: kv.last-come-first-served
   side: broker

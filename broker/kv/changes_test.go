@@ -236,7 +236,9 @@ func TestResets(t *testing.T) {
 	}
 	expectMetric(t, w, "fitz_kv_watch_resets_total", 4)
 
-	for _, r := range [][3]string{{"a", "m/", ""}, {"m0", "z", ""}, {"a", "m/\x00", reset}, {"m/x", "m/y", reset}, {"m/\xff", "z", reset}, {"", "z", reset}} {
+	for _, r := range [][3]string{ // the start and end of a deleted range, and the reply
+		{"a", "m/", ""}, {"m0", "z", ""}, {"a", "m/\x00", reset}, {"m/x", "m/y", reset}, {"m/\xff", "z", reset}, {"", "z", reset},
+	} {
 		parked := x.poll(10)
 		c.transact(wire.TypeKVDeleteRange, r[0], r[1])
 		w.Advance(10 * time.Millisecond)
@@ -326,7 +328,7 @@ func TestParkedRequestsAreBounded(t *testing.T) {
 
 // BenchmarkWatchedWrite measures a write until every watcher has its reply and has asked again.
 func BenchmarkWatchedWrite(b *testing.B) {
-	for _, size := range []struct{ keys, watchers int }{{100, 0}, {100, 1}, {100_000, 1}, {100, 100}, {100_000, 100}} {
+	for _, size := range []struct{ keys, watchers int }{{100, 0}, {100_000, 0}, {100, 1}, {100_000, 1}, {100, 100}, {100_000, 100}} {
 		b.Run(fmt.Sprintf("keys=%d/watchers=%d", size.keys, size.watchers), func(b *testing.B) {
 			w := storetest.New(b, storetest.Options{Memory: true})
 			c := connect(b, w)

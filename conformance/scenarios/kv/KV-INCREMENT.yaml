@@ -2,8 +2,8 @@
 id: KV-INCREMENT
 title: a number is incremented alone or in a commit, keys are read together, and a transaction's key expires
 proves: [K-52, K-53, K-54]
-refuses: [K-52, K-53]
-codes: [KV_NOT_AN_INTEGER, KV_TRANSACTION_NOT_FOUND]
+refuses: [K-52, K-53, K-54]
+codes: [KV_NOT_AN_INTEGER, KV_WRITE_IN_READONLY, KV_TRANSACTION_NOT_FOUND]
 subject: broker
 time: virtual
 vars: {R: "kv://$REALM/a/k"}
@@ -34,3 +34,6 @@ steps:
   - {do: kv.get_many, on: p1, args: {route: $R, keys: [{key: text}, {key: count}]}, ok: {entries: [{value: x}, {version: 0}]}}
   - advance: {ms: 500}
   - {do: kv.get_many, on: p1, args: {route: $R, keys: [{key: text}]}, ok: {entries: [{version: 0}]}}
+  - {do: kv.begin, on: p1, args: {route: $R, mode: read_only}, save: {t: tx}}
+  - {do: kv.put, on: p1, args: {tx: $t, route: $R, key: text, value: x, ttl: 1000}, err: KV_WRITE_IN_READONLY}
+  - {do: kv.get_many, on: p1, args: {route: $R, keys: [{key: text}], tx: $t}, ok: {entries: [{version: 0}]}}
