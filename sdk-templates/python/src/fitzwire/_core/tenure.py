@@ -11,6 +11,7 @@ from .._base.clock import Scope, Seconds
 from .._base.error import FitzError, changed
 from .._base.expiry import expiry, margin
 from .._base.failures import failure, invalid
+from .._base.inherited import list_inherited
 from .._base.telemetry import FitzEvent
 from .._gen.defaults import RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF
 from .._gen.names import EventName, LeaseState
@@ -183,6 +184,10 @@ class TenureHandle(ABC, Generic[E]):
         self._tenure = tenure
         self._on_lost: OnLost = on_lost
         self._scope = Scope()
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        list_inherited(cls, TenureHandle)
 
     @property
     def route(self) -> str:

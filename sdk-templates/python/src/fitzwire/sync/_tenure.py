@@ -5,6 +5,7 @@ from typing import Any, Generic, Self, TypeVar
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
+from .._base.inherited import list_inherited
 from .._core import tenure
 from .._gen.names import LeaseState
 from ._connection import Handle
@@ -15,6 +16,10 @@ E = TypeVar("E", bound=FitzError)
 
 class TenureHandle(Handle[T], Generic[T, E]):
     """The members that the blocking `Lease` and `HeldKey` share."""
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        list_inherited(cls, TenureHandle)
 
     @property
     def route(self) -> str:

@@ -1,0 +1,10 @@
+"""Makes the members of a private base class appear in the reference pages of a public class."""
+
+from __future__ import annotations
+
+
+def list_inherited(kind: type, base: type) -> None:
+    """Repeats a base's public members in a class. pdoc leaves out what is inherited from a private module."""
+    for name, member in vars(base).items():
+        if not name.startswith("_") and getattr(kind, name) is member:
+            setattr(kind, name, member)
