@@ -101,9 +101,9 @@ func (s *session) dispatch(r *request) error {
 // large reports whether a request counts for the window.
 func (r *request) large() bool { return len(r.value) > bounds.SDKSmallRequestBytes }
 
-// polls reports whether a request may wait in the broker for something to read.
+// polls reports whether a request is a long poll, which may wait in the broker.
 func (r *request) polls() bool {
-	return r.wait > 0 && r.typ.WaitsForData()
+	return r.wait > 0 && (r.parks || r.typ.WaitsForData())
 }
 
 // await returns the last reply of a request that was sent, or gives the request up.

@@ -12,7 +12,8 @@ import (
 )
 
 // HeldKey is a key that this client holds. It renews itself, across reconnects, until it is released or lost. All
-// methods may be called from any goroutine, and look at the clock before they answer.
+// methods may be called from any goroutine, and look at the clock before they answer. Hooks.Event gets the events of a
+// lease for it, with the keyspace as their route.
 type HeldKey struct {
 	tenure
 	claim   *claim
@@ -42,7 +43,7 @@ func (h *HeldKey) look() {
 	h.mu.Lock()
 	failure := h.failure
 	h.mu.Unlock()
-	if !h.finish(h.lost("the key could not be extended before its deadline", failure)) {
+	if !h.lose("the key could not be extended before its deadline", failure) {
 		return
 	}
 	started := h.engine.background(func() {
@@ -65,7 +66,7 @@ func (h *HeldKey) keep() {
 	sent := c.clock.Now()
 	err := h.claim.extend(h.life, s)
 	if code := CodeOf(err); code == sdk.CodeKVHoldLost || code == sdk.CodeKVUnauthorized {
-		if h.finish(h.lost("the broker rejected an extension", err)) {
+		if h.lose("the broker rejected an extension", err) {
 			h.claim.forget()
 		}
 		return
@@ -78,20 +79,27 @@ func (h *HeldKey) keep() {
 		h.failure = err
 		h.expireAt(h.deadline)
 		h.renewalFailed()
+		c.event(Event{Name: sdk.EventLeaseRenewFailed, Route: h.Route(), Err: err})
 	case expiry(sent, h.ttl) >= h.deadline: // otherwise a later EXTEND was answered first
 		h.failure = nil
 		h.renewed(sent, h.ttl)
+		c.event(Event{Name: sdk.EventLeaseRenewed, Route: h.Route()})
 	}
 }
 
-// lost returns kv.hold_lost with the reason. cause may be nil.
-func (h *HeldKey) lost(why string, cause error) error {
+// lose ends the hold with kv.hold_lost, and returns false if it had ended. cause may be nil.
+func (h *HeldKey) lose(why string, cause error) bool {
 	if cause != nil && cause != errClosed {
 		why += ": " + meaningOf(cause).Text
 	}
 	e := ownRefusal(wire.CodeKVHoldLost, why)
 	e.Err, e.fromBroker = cause, CodeOf(cause) == sdk.CodeKVHoldLost
-	return in(sdk.KVHoldOperation.Name, h.claim.route, e)
+	how := in(sdk.KVHoldOperation.Name, h.Route(), e)
+	if !h.finish(how) {
+		return false
+	}
+	h.engine.event(Event{Name: sdk.EventLeaseLost, Route: h.Route(), Err: how})
+	return true
 }
 
 // Route returns the keyspace.

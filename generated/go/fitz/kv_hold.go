@@ -122,7 +122,7 @@ func (a *holdAttempt) run(ctx context.Context) (*HeldKey, error) {
 		case code == sdk.CodeKVHoldLost && (failures == 0 || a.left > 0):
 			_, _ = rand.Read(a.holder[:]) // it never fails
 			a.maybeHeld = false
-		case !passes(err) || code == sdk.CodeProtocolViolation || a.left == 0:
+		case !worthResending(err) || a.left == 0:
 			return nil, err
 		}
 		if failures > 0 || !isSessionLoss(err) && CodeOf(err) != sdk.CodeKVHoldLost {

@@ -27,6 +27,9 @@ func (k *KVClient) GetMany(ctx context.Context, route string, keys []string) (en
 			return nil, invalid(err)
 		}
 	}
+	if err := c.requires(wire.CapKVControl); err != nil {
+		return nil, err
+	}
 	if request := firstKeys(c.latestSession(), route, named); len(request.Keys) == len(keys) {
 		var reply wire.KVGetManyReply
 		if err := c.exchange(ctx, op, route, request, &reply, 0); err != nil {

@@ -31,7 +31,9 @@ func (k *KVClient) ask(ctx context.Context, e *encoder, request sdk.Message, rep
 	var waitOver error // the caller has chosen the wait, so it is not repeated
 	err = c.resend(ctx, e.op, d.size, func(s *session) error {
 		r := d.request(e.op.Type)
-		r.wait, r.successes = e.wait, &c.unsynced().writes
+		r.wait, r.parks, r.successes = e.wait, e.wait > 0, &c.unsynced().writes
+		s.count(1) // a long poll has no slot, and a drain must wait for this one
+		defer s.count(-1)
 		err := s.exchange(ctx, r, reply)
 		if CodeOf(err) == sdk.CodeKVIsolationConflict {
 			waitOver, err = err, nil

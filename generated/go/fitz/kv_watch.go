@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -47,19 +48,19 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 			return in(sdk.OpKVSubscribe, route, err)
 		}
 		w := prefixWatch{kv: k, route: route, prefix: prefix, yield: yield}
-		if k.engine.requires(wire.CapKVControl) != nil {
-			return w.followHints(ctx)
-		}
 		err := w.followChanges(ctx)
 		switch {
-		case CodeOf(err) == sdk.CodeConnUnsupported && k.engine.requires(wire.CapKVControl) != nil:
-			return w.followHints(ctx) // an older broker has taken over
+		case err == errNoChanges:
+			return w.followHints(ctx)
 		case CodeOf(err) == sdk.CodeConnClosed:
 			return &SubscriptionLost{Selector: route, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
 		}
 		return err
 	})
 }
+
+// errNoChanges means that the broker, or an older one that has taken over, does not know CHANGES.
+var errNoChanges = errors.New("the broker lacks kv_control")
 
 // prefixWatch is one loop over WatchPrefix.
 type prefixWatch struct {
@@ -77,6 +78,9 @@ func (w *prefixWatch) followChanges(ctx context.Context) error {
 	request := &wire.KVChangesRequest{Route: w.route, Prefix: []byte(w.prefix), Wait: bounds.KVWaitMsMax}
 	for !w.left {
 		reply, err := persist(ctx, c, func() (reply wire.KVChangesReply, err error) {
+			if c.requires(wire.CapKVControl) != nil {
+				return reply, errNoChanges
+			}
 			err = c.poll(ctx, &sdk.KVChangesOperation, w.route, request, &reply, wait)
 			return reply, err
 		})

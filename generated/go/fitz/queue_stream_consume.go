@@ -75,7 +75,7 @@ func (s *StreamClient) ensureConsumer(ctx context.Context, queue, selector strin
 	until := c.clock.Now() + c.options.limits.RequestTimeout
 	for attempt := 0; ; attempt++ {
 		err := s.CreateConsumer(ctx, queue, selector, o)
-		if !passes(err) || CodeOf(err) == sdk.CodeProtocolViolation || c.clock.Now() >= until {
+		if !worthResending(err) || c.clock.Now() >= until {
 			return err
 		}
 		if err := c.pause(ctx, c.delay(sdk.DefaultRetryBackoff, attempt)); err != nil {

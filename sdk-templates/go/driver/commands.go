@@ -349,17 +349,17 @@ func lease(l *fitz.Lease) result {
 		"lifetime": l.BrokerLifetime()}
 }
 
-func leaseStatus(_ context.Context, _ *call, l *fitz.Lease) (result, error) {
-	return withState(lease(l), l), nil
+func leaseStatus(_ context.Context, c *call, l *fitz.Lease) (result, error) {
+	return c.withState(lease(l), l), nil
 }
 
 // withState adds the state of a handle to a result.
-func withState(out result, l held) result {
+func (c *call) withState(out result, l held) result {
 	state := l.State()
 	out["state"] = state
 	switch state {
 	case fitz.LeaseStateHeld:
-		out["deadline_ms"] = time.Until(l.Deadline()).Milliseconds()
+		out["deadline_ms"] = l.Deadline().Sub(c.time.wall()).Milliseconds()
 	case fitz.LeaseStateLost:
 		out["why"] = describe(l.Err())
 	}

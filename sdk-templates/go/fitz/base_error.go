@@ -230,6 +230,12 @@ func passes(err error) bool {
 	return CodeOf(err) == sdk.CodeRequestTimeout
 }
 
+// worthResending is passes, except for the errors that only another broker would repair.
+func worthResending(err error) bool {
+	code := CodeOf(err)
+	return passes(err) && code != sdk.CodeProtocolViolation && code != sdk.CodeConnUnsupported
+}
+
 func isSessionLoss(err error) bool {
 	code := CodeOf(err)
 	return code == sdk.CodeConnLost || code == sdk.CodeConnGoaway

@@ -66,7 +66,7 @@ func (set *claimSet) all() map[*claim]*HeldKey {
 func (set *claimSet) releaseAll() (released []<-chan struct{}) {
 	set.close() // a Hold that waits releases its own claim
 	for cl, held := range set.all() {
-		if held != nil && held.finish(held.lost("the client was closed", errClosed)) {
+		if held != nil && held.lose("the client was closed", errClosed) {
 			cl.releaseInBackground()
 		}
 		released = append(released, cl.over)
@@ -104,7 +104,11 @@ func (cl *claim) extend(ctx context.Context, s *session) error {
 // startRelease releases the key in a goroutine, passes the result to report, and ends the claim.
 func (cl *claim) startRelease(report func(error)) {
 	finish := func(err error) {
-		report(in(sdk.KVReleaseOperation.Name, cl.route, err))
+		err = in(sdk.KVReleaseOperation.Name, cl.route, err)
+		if err != nil && CodeOf(err) != sdk.CodeKVHoldLost {
+			cl.kv.engine.event(Event{Name: sdk.EventLeaseReleaseFailed, Route: cl.route, Err: err})
+		}
+		report(err)
 		cl.forget()
 	}
 	if !cl.kv.engine.background(func() { finish(cl.release()) }) {
@@ -112,15 +116,8 @@ func (cl *claim) startRelease(report func(error)) {
 	}
 }
 
-// releaseInBackground is startRelease for a result that no caller waits for.
-func (cl *claim) releaseInBackground() {
-	cl.startRelease(func(err error) {
-		if err != nil && CodeOf(err) != sdk.CodeKVHoldLost {
-			cl.kv.engine.options.log.Warn("a held key was not released, and may stay until its ttl has passed",
-				"route", cl.route, "error", err)
-		}
-	})
-}
+// releaseInBackground is startRelease for a result that no caller waits for. A failure is an event.
+func (cl *claim) releaseInBackground() { cl.startRelease(func(error) {}) }
 
 // release sends RELEASE, and resends it after transient errors until the request timeout. It fails with kv.hold_lost if
 // the holder did not have the key.
@@ -144,7 +141,7 @@ func (cl *claim) release() error {
 		case err == nil && !reply.Released && !maybeApplied:
 			return ownRefusal(wire.CodeKVHoldLost, "the key had expired, or another client had written or removed it")
 		case isUnsent(err) || isContext(err):
-		case !passes(err) || CodeOf(err) == sdk.CodeProtocolViolation:
+		case !worthResending(err):
 			return err
 		case OutcomeOf(err) != sdk.OutcomeRejected:
 			maybeApplied = true

@@ -1,9 +1,11 @@
 package tests
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -65,6 +67,25 @@ func TestIncrementIsResentOnlyIfItWasRejected(t *testing.T) {
 		_, err := connect(t, peer).KV().Increment(t.Context(), keyspace, "n", 1, nil)
 		if fitz.OutcomeOf(err) != fitz.OutcomeUnknown || requests != 2 {
 			t.Errorf("%v after %d requests", err, requests)
+		}
+	})
+}
+
+// An increment is a long poll, but a drain waits for it as for any write.
+func TestDrainWaitsForAnIncrement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fitztest.Start(t)
+		c := connect(t, b)
+		replies := b.Network().Hold(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeKVIncrement})
+		result := make(chan error, 1)
+		go func() {
+			_, err := c.KV().Increment(t.Context(), keyspace, "n", 1, nil)
+			result <- err
+		}()
+		synctest.Wait()
+		time.AfterFunc(time.Second, replies.Remove)
+		if err := errors.Join(c.Drain(t.Context()), <-result); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -131,8 +131,8 @@ func hold(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	return result{"version": h.Version()}, nil
 }
 
-func heldStatus(_ context.Context, _ *call, h *fitz.HeldKey) (result, error) {
-	return withState(result{"version": h.Version()}, h), nil
+func heldStatus(_ context.Context, c *call, h *fitz.HeldKey) (result, error) {
+	return c.withState(result{"version": h.Version()}, h), nil
 }
 
 func keyAttachment(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {

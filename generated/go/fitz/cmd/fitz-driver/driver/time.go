@@ -38,6 +38,16 @@ func (t *clocks) options() []fitz.Option {
 	return options
 }
 
+// wall returns the time of day of the clients.
+func (t *clocks) wall() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.virtual {
+		return t.clock().Wall()
+	}
+	return time.Now()
+}
+
 // seed makes the jitter of the clients repeatable.
 func seed(_ context.Context, c *call) (result, error) {
 	c.time.mu.Lock()
