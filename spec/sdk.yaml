@@ -96,6 +96,9 @@ telemetry:                          # what traces, metrics and events are called
     kv_put: {name: kv.put, doc: Set one key.}
     kv_insert: {name: kv.insert, doc: Set one key that is absent.}
     kv_delete: {name: kv.delete, doc: Remove one key.}
+    kv_get_many: {name: kv.get_many, doc: Read several keys from one snapshot.}
+    kv_hold: {name: kv.hold, doc: "Hold a key, including the time spent waiting."}
+    kv_release: {name: kv.release, doc: Release a held key.}
     commit: {name: commit, doc: "Change keys, streams and queues, all or nothing."}
     sync: {name: sync, doc: Wait until earlier changes have reached a level.}
     attachment_upload: {name: attachment.upload, doc: Write an attachment or a large body.}

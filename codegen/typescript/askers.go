@@ -57,6 +57,8 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 		return f.use("../transfer/bodies.js", "askAttaching"), append(arguments, moving)
 	case bodyOf(m.Reply) != nil:
 		return f.use("../transfer/bodies.js", "askBody"), []string{"($r) => $r." + property(filesOf(m.Reply))}
+	case m.WaitsForWriter:
+		return f.use("../durable/writing.js", "askWriting"), nil
 	}
 	return f.use("../core/method.js", "ask"), nil
 }

@@ -294,6 +294,9 @@ const (
 	OpKVPut                = "kv.put"                 // Set one key.
 	OpKVInsert             = "kv.insert"              // Set one key that is absent.
 	OpKVDelete             = "kv.delete"              // Remove one key.
+	OpKVGetMany            = "kv.get_many"            // Read several keys from one snapshot.
+	OpKVHold               = "kv.hold"                // Hold a key, including the time spent waiting.
+	OpKVRelease            = "kv.release"             // Release a held key.
 	OpCommit               = "commit"                 // Change keys, streams and queues, all or nothing.
 	OpSync                 = "sync"                   // Wait until earlier changes have reached a level.
 	OpAttachmentUpload     = "attachment.upload"      // Write an attachment or a large body.

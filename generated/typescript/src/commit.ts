@@ -11,6 +11,7 @@ export {
   Commit,
   type CommitAppendOptions,
   type CommitDeleteOptions,
+  type CommitIncrementOptions,
   type CommitInsertOptions,
   type CommitPutOptions,
 } from './commit/client.js';

@@ -11,7 +11,8 @@ import { QueueClient } from './queue/client.js';
 
 export type { QueueBacklog } from './core/subscription.js';
 export type * from './gen/queue_methods.js';
-export type { ConsumeOptions, ReceiveOptions } from './queue/client.js';
+export type { ReceiveOptions } from './queue/client.js';
+export type { ConsumeOptions } from './queue/consume.js';
 export type { QueueConsumer } from './queue/consumer.js';
 export type { QueueHandler } from './queue/job.js';
 export type { QueueMessage, RetryOptions } from './queue/message.js';

@@ -13,6 +13,7 @@ export type { WriteOptions } from './durable/transaction.js';
 export type * from './gen/stream_methods.js';
 export type { StreamEntry } from './stream/append.js';
 export type { StreamInfo, StreamWriter } from './stream/client.js';
+export type { StreamConsumeOptions } from './stream/consume.js';
 export type { ReadOptions, StreamReader, StreamRecord } from './stream/reader.js';
 export type { StreamClient };
 

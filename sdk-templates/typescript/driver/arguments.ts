@@ -105,6 +105,11 @@ const known = {
   discard: flag,
   download: flag,
   attachments: flag,
+  queueRoute: text,
+  order: text,
+  window: number,
+  amount: text,
+  keys: [] as string[],
   level: text,
   full: text,
   maxMessages: number,
@@ -128,7 +133,9 @@ export type Arguments = Partial<typeof known>;
 export function argumentsOf(args: Record<string, unknown>): Arguments {
   const out: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(args)) {
-    const name = key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    const camel = key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    // The queue of client.connect is a number, and that of stream.consume is a route.
+    const name = key === 'queue' && 'selector' in args ? 'queueRoute' : camel;
     if (!(name in known)) throw new Failure(`no command has the argument ${key}`);
     const type = typeof known[name as keyof typeof known];
     if (value !== null) out[name] = type === 'number' ? Number(value) : type === 'string' ? String(value) : value;

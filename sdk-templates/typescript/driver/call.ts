@@ -1,5 +1,5 @@
 import type { Client, InventoryObserver, Lease } from '@fitzwire/client';
-import type { KvTransaction } from '@fitzwire/client/kv';
+import type { HeldKey, KvTransaction } from '@fitzwire/client/kv';
 import type { Outbox, QueueConsumer } from '@fitzwire/client/queue';
 import type { RpcWorker } from '@fitzwire/client/rpc';
 import type { StreamReader, StreamWriter } from '@fitzwire/client/stream';
@@ -27,6 +27,7 @@ export interface Handles {
   /** Those of a worker that run, by their numbers. */
   handlers: Map<number, Handler>;
   tx: KvTransaction;
+  held: HeldKey;
   consumer: QueueConsumer;
   /** How the handlers of a consumer end that run, by the ids of their messages. */
   deliveries: Map<string, (how: Arguments) => void>;

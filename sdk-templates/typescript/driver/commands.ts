@@ -28,6 +28,7 @@ import { callOf, handlerOf, serve } from './rpc.js';
 import { scheduleCommands } from './schedule.js';
 import { streamCommands } from './stream.js';
 import { Ahead, subscribe, subscribeToNotices, subscriptionAhead, subscriptionCommands } from './streams.js';
+import { reportLoss, statusOf } from './tenure.js';
 import { readVector } from './vector.js';
 
 /** What the driver can do. */
@@ -64,16 +65,7 @@ export const commands: Commands = {
     return written(lease);
   },
   'lease.release': (call) => call.handle('lease').release(call),
-  'lease.status': (call) => {
-    const lease = call.handle('lease');
-    const { state, lost } = lease;
-    return {
-      ...written(lease),
-      state,
-      ...(state === 'held' ? { deadline_ms: Math.floor(lease.remainingMs) } : {}),
-      ...(lost === undefined ? {} : { why: describe(lost) }),
-    };
-  },
+  'lease.status': (call) => ({ ...written(call.handle('lease')), ...statusOf(call.handle('lease')) }),
   'lease.query': async (call) => {
     const info = await call.handle('client').lease.query(call.args.route ?? '', call);
     const { held, pendingWaiters, ownerId, ttlRemainingMs } = info;
@@ -285,12 +277,7 @@ function terms({ args, signal }: Call): Parameters<Client['lease']['acquire']> {
 /** Keeps a lease and reports its loss. */
 function keepLease(call: Call, lease: Lease): Result {
   call.keep({ lease });
-  const { signal } = lease;
-  const ended = (): void => {
-    if (lease.lost !== undefined) call.emit('lease.lost', describe(lease.lost));
-  };
-  if (signal.aborted) ended();
-  else signal.addEventListener('abort', ended, { once: true });
+  reportLoss(call, 'lease.lost', lease);
   return written(lease);
 }
 

@@ -20,7 +20,8 @@ export const commitCommands: Commands = {
       const { route = '', fencingToken = 0, lifetime = '' } = argumentsOf(fence);
       commit.fenceToken(route, BigInt(fencingToken), lifetime);
     }
-    return { results: await (message === undefined ? call.handle('client') : messageOf(call)).commit(commit, call) };
+    const results = await (message === undefined ? call.handle('client') : messageOf(call)).commit(commit, call);
+    return { results: results.map((result) => BigInt.asUintN(64, result)) };
   },
 };
 
@@ -36,6 +37,8 @@ function add(commit: Commit, part: Arguments): Commit {
       return commit.delete(route, key, { ifVersion });
     case 'check':
       return commit.check(route, key, BigInt(part.version ?? 0));
+    case 'increment':
+      return commit.increment(route, key, BigInt(part.amount ?? 0), { ttlMs });
     case 'append':
       return commit.append(route, entryOf(part), { expectedOffset: big(part.expectedOffset) });
     case 'send':

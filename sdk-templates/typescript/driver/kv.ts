@@ -1,8 +1,9 @@
-import { type KvChange, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
+import { type KvChange, type KvEntry, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
 import { big, bodyOf, hex, unhex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Call, Commands, Result } from './call.js';
 import { gather, readAtOnce, subscribeToNotices } from './streams.js';
+import { reportLoss, statusOf } from './tenure.js';
 
 export const kvCommands: Commands = {
   'kv.run': run,
@@ -13,11 +14,23 @@ export const kvCommands: Commands = {
   },
   'kv.get_entry': async (call) => {
     const { client, route, key, options } = terms(call);
-    const entry = await client().getEntry(route, key, options);
-    if (entry === undefined) return undefined;
-    const { value, version, expiresAt, attachment } = entry;
-    return { bytes: hex(value), version, expires_at_ms: expiresAt?.getTime(), ...attached(attachment) };
+    return entry(await client().getEntry(route, key, options));
   },
+  'kv.get_many': async (call) => {
+    const { client, route } = terms(call);
+    const keys = (call.args.keys ?? []).map((key) => unhex(key));
+    return { items: (await client().getMany(route, keys, call)).map(entry) };
+  },
+  'kv.hold': async (call) => {
+    const { client, route, key, value } = terms(call);
+    const { ttlMs = 0, waitMs } = call.args;
+    const held = await client().hold(route, key, value, ttlMs, { waitMs, signal: call.signal });
+    call.keep({ held });
+    reportLoss(call, 'kv.lost', held);
+    return { version: held.version };
+  },
+  'kv.held': (call) => ({ version: call.handle('held').version, ...statusOf(call.handle('held')) }),
+  'kv.release': (call) => call.handle('held').release(call),
   'kv.attachment': async (call) => attached(await call.handle('tx').attachment(unhex(call.args.key), call)),
   'kv.set': async (call) => {
     const { client, route, key, value, options } = terms(call);
@@ -31,10 +44,12 @@ export const kvCommands: Commands = {
   'kv.put': (call) => {
     const { client, tx, route, key, value, options } = terms(call);
     if (tx !== undefined && options.attachment) return tx.putAttachment(key, value, options.attachment, options);
+    if (tx !== undefined && call.args.ttlMs !== undefined) return tx.putWithTtl(key, value, call.args.ttlMs, call);
     return tx?.put(key, value, options) ?? client().put(route, key, value, options);
   },
   'kv.insert': (call) => {
     const { client, tx, route, key, value, options } = terms(call);
+    if (tx !== undefined && call.args.ttlMs !== undefined) return tx.insertWithTtl(key, value, call.args.ttlMs, call);
     return tx?.insert(key, value, options) ?? client().insert(route, key, value, options);
   },
   'kv.delete': (call) => {
@@ -78,6 +93,12 @@ function run(call: Call): Promise<void> {
     return call.body(call.signal);
   };
   return call.args.readOnly ? client().view(route, body, options) : client().update(route, body, options);
+}
+
+function entry(found: KvEntry | undefined): Result {
+  if (found === undefined) return {};
+  const { value, version, expiresAt, attachment } = found;
+  return { bytes: hex(value), version, expires_at_ms: expiresAt?.getTime(), ...attached(attachment) };
 }
 
 function pair({ key, value, attachment }: KvPair): Result {

@@ -31,7 +31,7 @@ const driver = new Driver(
       'wall',
     ],
     ...['token', 'tokens', 'tls'],
-    ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers'],
+    ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers', 'kv_control', 'stream_control'],
   ],
 );
 const lines = createInterface({ input: process.stdin });

@@ -2,7 +2,7 @@ import { type QueueEntry, type QueueHandler, type QueueMessage, queue } from '@f
 import { parseQueueEntry } from '@fitzwire/client/testing';
 import { type Arguments, bodyOf, given, hex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
-import type { Call, Commands, Result } from './call.js';
+import type { Call, Commands, Handles, Result } from './call.js';
 import { Failure } from './failure.js';
 import { subscribeToNotices } from './streams.js';
 
@@ -66,10 +66,9 @@ export function messageOf({ driver, args }: Call): QueueMessage {
   return message;
 }
 
-/** Starts a consumer whose handlers do what the runner asks for. */
-async function consume(call: Call): Promise<void> {
-  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, attachments, stuck, naive } = call.args;
-  const { completeOnReturn, stopWhenStuck } = call.args;
+/** Makes a handler that does what the runner asks for, and the functions that end its runs. */
+export function scriptedHandler(call: Call): { handle: QueueHandler; deliveries: Handles['deliveries'] } {
+  const { stuck, naive } = call.args;
   const deliveries = new Map<string, (how: Arguments) => void>();
   const handle: QueueHandler = (message, signal) =>
     new Promise<void>((resolve, reject) => {
@@ -89,6 +88,13 @@ async function consume(call: Call): Promise<void> {
       signal.addEventListener('abort', cancelled);
       call.emit('queue.message', keep(call, message));
     });
+  return { handle, deliveries };
+}
+
+async function consume(call: Call): Promise<void> {
+  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, attachments } = call.args;
+  const { completeOnReturn, stopWhenStuck } = call.args;
+  const { handle, deliveries } = scriptedHandler(call);
   const options = {
     concurrency,
     reservationMs,

@@ -12,8 +12,9 @@ export interface Handler {
 
 export function callOf(call: Call, sink?: Sink): Parameters<RpcClient['call']> {
   const { args, signal } = call;
+  const { timeoutMs, headers } = args;
   const upload = args.source === undefined ? undefined : sourceOf(call);
-  return [args.route ?? '', bodyOf(args), { timeoutMs: args.timeoutMs, signal, upload, download: sink?.stream }];
+  return [args.route ?? '', bodyOf(args), { timeoutMs, headers, signal, upload, download: sink?.stream }];
 }
 
 export function handlerOf(call: Call): Handler {
@@ -27,8 +28,15 @@ export async function serve(call: Call): Promise<void> {
   let count = 0;
   const handle: RpcHandler = async (request, signal) => {
     const id = ++count;
-    const { route, body, budgetMs, attachment } = request;
-    call.emit('rpc.request', { request: id, route, bytes: hex(body), budget_ms: budgetMs, ...attached(attachment) });
+    const { route, body, headers, budgetMs, attachment } = request;
+    call.emit('rpc.request', {
+      request: id,
+      route,
+      bytes: hex(body),
+      headers,
+      budget_ms: budgetMs,
+      ...attached(attachment),
+    });
     const args = await new Promise<Arguments>((finish) => {
       handlers.set(id, { request, finish });
       signal.addEventListener('abort', () => finish({}));

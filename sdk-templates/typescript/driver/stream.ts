@@ -1,7 +1,14 @@
-import { type StreamEntry, type StreamRecord, stream } from '@fitzwire/client/stream';
+import {
+  type StreamConsumerOrder,
+  type StreamConsumerStart,
+  type StreamEntry,
+  type StreamRecord,
+  stream,
+} from '@fitzwire/client/stream';
 import { type Arguments, argumentsOf, big, bodyOf, hex, unhex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Commands, Result } from './call.js';
+import { scriptedHandler } from './queue.js';
 import { readAtOnce } from './streams.js';
 
 export const streamCommands: Commands = {
@@ -26,6 +33,18 @@ export const streamCommands: Commands = {
     const reader = stream(call.handle('client'))[follow ? 'follow' : 'read'](selector, options);
     call.keep({ reader, stream: readAtOnce(call, reader, record) });
   },
+  'stream.consume': async (call) => {
+    const { selector = '', queueRoute = '', sinceMs, types, exceptTypes, typePrefix, window } = call.args;
+    const { concurrency, reservationMs, timeoutMs } = call.args;
+    const order = call.args.order as StreamConsumerOrder | undefined;
+    const start = call.args.start as StreamConsumerStart | undefined;
+    const since = sinceMs === undefined ? undefined : new Date(sinceMs);
+    const definition = { order, start, since, types, exceptTypes, typePrefix, window };
+    const options = { ...definition, concurrency, reservationMs, timeoutMs, signal: call.signal };
+    const { handle, deliveries } = scriptedHandler(call);
+    const consumer = await stream(call.handle('client')).consume(selector, queueRoute, handle, options);
+    call.keep({ consumer, deliveries });
+  },
   'stream.position': (call) => ({ position: call.handle('reader').position, data_id: call.handle('reader').dataId }),
   'stream.last': async (call) => {
     const last = await stream(call.handle('client')).last(call.args.route ?? '', call);
@@ -46,7 +65,7 @@ export const streamCommands: Commands = {
 };
 
 export function entryOf(entry: Arguments): StreamEntry {
-  return { body: bodyOf(entry), metadata: unhex(entry.metadata), type: entry.type };
+  return { body: bodyOf(entry), metadata: unhex(entry.metadata), type: entry.type, headers: entry.headers };
 }
 
 function record(item: StreamRecord): Result {
@@ -60,6 +79,8 @@ function record(item: StreamRecord): Result {
     created_at_ms: item.createdAt.getTime(),
     bytes: hex(item.body),
     metadata: hex(item.metadata),
+    type: item.type,
+    headers: item.headers,
     ...attached(item.attachment),
   };
 }

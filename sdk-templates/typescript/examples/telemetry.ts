@@ -1,5 +1,5 @@
 // Connects a client to OpenTelemetry: a span and a duration for each operation, counters for what happens in the
-// background, and trace context from the sender of a queue message to its handler.
+// background, and trace context from the sender of a queue message, stream record or RPC call to its handler.
 
 import {
   Attribute,

@@ -75,7 +75,8 @@ export class Client implements AsyncDisposable {
 
   /**
    * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
-   * offset or a message ID. It waits for other writers of its keyspaces and streams, at most for the request timeout.
+   * offset, a message ID or a counter's new value. It waits for other writers of its keyspaces and streams, at most for
+   * the request timeout.
    *
    * A rejected part fails the commit with the error of its own request, whose `part` is its index. After an error with
    * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
@@ -169,17 +170,17 @@ export class Client implements AsyncDisposable {
   /**
    * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
    * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
-   * in line and no receive that waits, and then the leases are released. When the signal aborts, what still runs is
-   * given up.
+   * in line and no receive that waits, and then the leases and held keys are released. When the signal aborts, what
+   * still runs is given up.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     await drain(this.engine, signalOf(options, this.engine));
   }
 
   /**
-   * Releases the client's leases and its consumers' messages, flushes its outboxes if it is connected, and ends its
-   * subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can be
-   * called again; calls that are running fail with `conn.closed`.
+   * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
+   * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
+   * be called again; calls that are running fail with `conn.closed`.
    */
   close(): Promise<void> {
     return close(this.engine);

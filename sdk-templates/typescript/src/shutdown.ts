@@ -6,6 +6,7 @@ import { failure } from './base/failures.js';
 import type { Engine } from './core/engine.js';
 import type { Session } from './core/session.js';
 import { Capability } from './gen/session.js';
+import type { Claims } from './kv/claims.js';
 import { LeaseService } from './lease/service.js';
 import type { QueueService } from './queue/service.js';
 import type { RpcService } from './rpc/service.js';
@@ -61,7 +62,8 @@ async function closeOnce(engine: Engine): Promise<void> {
   // A broker that does not answer gets half of the close timeout for releases and confirmations.
   const most = engine.limits.closeTimeoutMs / 2;
   if (session !== undefined) {
-    const confirmed = Promise.all([released, confirm(engine)]);
+    const keys = engine.started<typeof Claims>('claims')?.close(closed);
+    const confirmed = Promise.all([released, keys, confirm(engine)]);
     // Outboxes get all but the quarter that leaving the session can take.
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
     await Promise.all([releaseLeases(session, most, closed), until(session, most, confirmed), flushed]);

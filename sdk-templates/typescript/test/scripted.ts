@@ -54,7 +54,9 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
       const [first] = splitRecords(message, recordsPerFrameMax);
       if (first?.type !== serverHello.type) return receiver.received(message);
       const hello = serverHello.decode(first.value);
-      const capabilities = hello.capabilities | Number(Capability.kvScanExclusive | (moreCapabilities & 0xffffffffn));
+      const capabilities = Number(
+        BigInt(hello.capabilities) | Capability.kvScanExclusive | (moreCapabilities & 0xffffffffn),
+      );
       const lifecycle = hello.lifecycle && { ...hello.lifecycle, moreCapabilities: Number(moreCapabilities >> 32n) };
       receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities, lifecycle })));
     };

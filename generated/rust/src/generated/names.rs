@@ -119,6 +119,12 @@ pub mod operation {
     pub const KV_INSERT: &str = "kv.insert";
     /// Remove one key.
     pub const KV_DELETE: &str = "kv.delete";
+    /// Read several keys from one snapshot.
+    pub const KV_GET_MANY: &str = "kv.get_many";
+    /// Hold a key, including the time spent waiting.
+    pub const KV_HOLD: &str = "kv.hold";
+    /// Release a held key.
+    pub const KV_RELEASE: &str = "kv.release";
     /// Change keys, streams and queues, all or nothing.
     pub const COMMIT: &str = "commit";
     /// Wait until earlier changes have reached a level.

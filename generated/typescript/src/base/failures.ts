@@ -138,6 +138,11 @@ export function isUnsent(error: unknown): boolean {
   return codeOf(error) === 'handle.stale';
 }
 
+/** Whether the broker lacks a capability. That counts as transient, because the next session may have it. */
+export function isUnsupported(error: unknown): boolean {
+  return codeOf(error) === 'conn.unsupported';
+}
+
 /** The code of an error of the SDK, undefined of any other. */
 export function codeOf(error: unknown): ErrorCode | undefined {
   return error instanceof FitzError ? error.code : undefined;

@@ -35,14 +35,14 @@ export interface Hooks {
    */
   event?(event: FitzEvent): void;
   /**
-   * Adds headers, such as W3C `traceparent`, to the messages of `send`, `sendMany`, outboxes and commits. It is
-   * called after `begin`, with the same `operation` object. A message's own headers win, and a request that would
-   * become too large is sent without the added ones.
+   * Adds headers, such as W3C `traceparent`, to the messages of `send`, `sendMany`, outboxes and commits, to stream
+   * records and to RPC calls. It is called after `begin`, with the same `operation` object. The caller's own headers
+   * win. The added ones are left out if they would exceed a limit, or if the broker takes no headers there.
    */
   inject?(headers: Record<string, string>, operation: OperationInfo): void;
   /**
-   * Called with the headers of a queue message before its handler. The function that it returns must call the handler
-   * once, for example inside a trace context, and return the handler's result.
+   * Called with the headers of a queue message or an RPC call before its handler. The function that it returns must
+   * call the handler once, for example inside a trace context, and return the handler's result.
    */
   extract?(headers: Readonly<Record<string, string>>): ((handler: () => unknown) => unknown) | undefined;
 }

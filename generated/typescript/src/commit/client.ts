@@ -33,6 +33,15 @@ export interface CommitPutOptions {
   readonly ifVersion?: bigint | undefined;
 }
 
+/** Options of a commit's `increment`. */
+export interface CommitIncrementOptions {
+  /**
+   * How long the key lives if this part creates it, rounded up to milliseconds. The default, which zero also selects,
+   * is for ever. An existing key keeps its expiry.
+   */
+  readonly ttlMs?: number | undefined;
+}
+
 /** Options of a commit's `append`. */
 export interface CommitAppendOptions {
   /** The offset that the record must get, counting the commit's earlier parts. By default there is no condition. */
@@ -97,6 +106,18 @@ export class Commit {
     }));
   }
 
+  /**
+   * Adds a number to a key whose value is a signed 64-bit integer in decimal text; an absent key counts as 0. Any other
+   * value, or an overflow, fails the commit with `kv.not_an_integer`. The result is the new value, with its sign.
+   */
+  increment(route: string, key: Uint8Array | string, amount: bigint, options: CommitIncrementOptions = {}): this {
+    checkOptions(options, ['ttlMs']);
+    return this.#add(route, () => {
+      if (typeof amount !== 'bigint') throw invalid('amount must be a bigint');
+      return { kind: 'increment', route, key: copyOf(key, 'key'), amount, ttl: ttlOf(options.ttlMs) };
+    });
+  }
+
   /** Appends a record to a stream. The result is its offset. */
   append(route: string, entry: StreamEntry, options: CommitAppendOptions = {}): this {
     checkOptions(options, ['expectedOffset']);
@@ -118,7 +139,11 @@ export class Commit {
     const last = this.#drafts.pop();
     return this.#add(last?.route ?? '', () => {
       const part = last?.part();
-      if (part === undefined || part.kind === 'remove' || part.kind === 'check' || part.attachment !== undefined) {
+      if (
+        part === undefined ||
+        !['put', 'insert', 'append', 'send'].includes(part.kind) ||
+        part.attachment !== undefined
+      ) {
         throw invalid('attach must follow a put, insert, append or send that has no attachment');
       }
       return { ...part, attachment: checkAttachment(attachment) };

@@ -53,3 +53,18 @@ export function writeOnce<Q, A, T>(
     return result;
   });
 }
+
+/** Is `ask` for a write that waits for the other writers of its route. It is resent only while the broker is busy. */
+export function askWriting<Q, A>(
+  engine: Engine,
+  op: Operation<Q, A>,
+  route: string,
+  make: () => Q,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  return engine.operation(op, route, () => {
+    const request = make();
+    const bytes = (): number => encode(op, request).length;
+    return retrying(engine, busy, signal, bytes, (session) => session.exchange(op, request, signal));
+  });
+}

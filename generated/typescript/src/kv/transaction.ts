@@ -21,6 +21,7 @@ import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody } from '../transfer/bodies.js';
 import { uploadLargeValue } from './entry.js';
+import { ttlOf } from './ttl.js';
 
 /** A key with its value. */
 export interface KvPair {
@@ -99,6 +100,12 @@ export class KvTransaction {
     return { ...this.#key(key), value: copyOf(value, 'value') };
   }
 
+  #expiringPair(key: Uint8Array | string, value: Uint8Array | string, ttlMs: number) {
+    const pair = { ...this.#pair(key, value), ttl: ttlOf(ttlMs) };
+    if (pair.ttl !== undefined) this.#transaction.session.require(Capability.kvControl);
+    return pair;
+  }
+
   #stowing(attachment?: Attachment): Prepare<KvPutRequest> {
     return (request, signal) => uploadLargeValue(this.#transaction.session.engine, kvPut, request, attachment, signal);
   }
@@ -131,6 +138,17 @@ export class KvTransaction {
     await this.#transaction.write(kvPut, () => this.#pair(key, value), signal, this.#stowing());
   }
 
+  /** Is `put` for a key that expires so long after the commit, rounded up to milliseconds. Zero is for ever. */
+  async putWithTtl(
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    ttlMs: number,
+    options: CallOptions = {},
+  ): Promise<void> {
+    const signal = signalOf(options, this.#transaction.session.engine);
+    await this.#transaction.write(kvPut, () => this.#expiringPair(key, value, ttlMs), signal, this.#stowing());
+  }
+
   /** Is `put` with a payload from `client.upload`. */
   async putAttachment(
     key: Uint8Array | string,
@@ -150,6 +168,18 @@ export class KvTransaction {
   async insert(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#transaction.session.engine);
     await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal, this.#stowing());
+  }
+
+  /** Is `insert` for a key that expires so long after the commit, rounded up to milliseconds. Zero is for ever. */
+  async insertWithTtl(
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    ttlMs: number,
+    options: CallOptions = {},
+  ): Promise<void> {
+    const signal = signalOf(options, this.#transaction.session.engine);
+    const pair = () => this.#expiringPair(key, value, ttlMs);
+    await this.#transaction.tryWrite(kvInsert, pair, 'kv.key_exists', signal, this.#stowing());
   }
 
   /** Removes a key, if it is present. */

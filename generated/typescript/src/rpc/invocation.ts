@@ -3,7 +3,8 @@
 import { coded, failure, invalid, named, textOf } from '../base/failures.js';
 import { record } from '../core/session.js';
 import { bytesOf, type Window, windowOf } from '../core/window.js';
-import { rpcResponseBodyMax } from '../gen/bounds.js';
+import { decodeHeaders, handleTraced } from '../durable/propagation.js';
+import { rpcBudgetMsMax, rpcResponseBodyMax } from '../gen/bounds.js';
 import { type ErrorCode, refusals } from '../gen/errors.js';
 import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
 import { Capability, codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
@@ -17,6 +18,8 @@ import { attachmentPayload, bodyPayload, type Payload, sendPipes } from './pipes
 export interface RpcRequest {
   readonly route: string;
   readonly body: Uint8Array;
+  /** The headers that the call was made with. */
+  readonly headers: Readonly<Record<string, string>>;
   /** Time that was left when the broker passed the call on. Undefined: the caller has set no limit. */
   readonly budgetMs: number | undefined;
   /** The caller's `upload`, if any. Read it once with `client.download`, and pass that the handler's signal. */
@@ -72,22 +75,24 @@ export class Invocation {
 
   /** Runs a handler, frees its place and ends the call, however the handler ends (P-45). */
   async run(handler: RpcHandler, free: () => void): Promise<void> {
-    const { route, ext, files } = this.#invoke;
+    const { route, ext, files, headers } = this.#invoke;
     const { engine } = this.#calls.session;
     const { signal } = this.#life;
     try {
       await undefined; // no handler runs in the middle of a transport message
       signal.throwIfAborted();
       const file = bodyFileOf(files);
+      const unlimited = headers !== undefined && ext?.budget === rpcBudgetMsMax; // headers need a budget in front (P-28)
       const request: RpcRequest = {
         route,
         body: file === undefined ? this.#invoke.body : await fetchBody(engine, route, file, signal, { pipe: true }),
-        budgetMs: ext && Math.max(ext.budget, 1),
+        headers: decodeHeaders(headers),
+        budgetMs: ext === undefined || unlimited ? undefined : Math.max(ext.budget, 1),
         ...attachmentOf(files),
         send: this.#send.bind(this),
         upload: this.#upload.bind(this),
       };
-      let result = this.#bodyOf((await handler(request, signal)) ?? '');
+      let result = this.#bodyOf((await handleTraced(engine, request, () => handler(request, signal))) ?? '');
       if (result.length > rpcResponseBodyMax) {
         // Not as the last frame, so that the handler's slot and a drain last until the caller has read it.
         await this.#sendPipe(bodyPayload(engine, result));

@@ -11,6 +11,7 @@ import { streamBegin, streamGetMetadata, streamLast } from '../gen/stream.js';
 import { StreamMethods } from '../gen/stream_methods.js';
 import { checkNoAttachment } from '../transfer/attachment.js';
 import { append, type StreamEntry } from './append.js';
+import { consume, type QueueConsumer, type QueueHandler, type StreamConsumeOptions } from './consume.js';
 import { type ReadOptions, recordOf, StreamReader, type StreamRecord, withFiles } from './reader.js';
 
 /** Describes a log. Of one that was never written every field is 0. */
@@ -77,11 +78,31 @@ export class StreamClient extends StreamMethods {
     return new StreamReader(this.#engine, selector, options, true);
   }
 
+  /**
+   * Runs a handler for each record of the logs that match a selector, and shares the work with every process that names
+   * the same queue. It creates the consumer unless it exists, and then is the queue's `consume` with attachments. By
+   * default the records of each log are handled one at a time and in order. Closing the result leaves the consumer in
+   * the broker, with its position. For further options, call `createConsumer` and the queue's `consume` yourself.
+   *
+   * A job has the record's body, attachment and headers. The broker adds the headers `fitz-stream` (the route),
+   * `fitz-offset`, `fitz-time` (such as `2030-01-01T03:00:00.000Z`) and, if the record has them, `fitz-type` and
+   * `fitz-metadata` (base64). Metadata above 2 KiB is replaced by `fitz-metadata-size`.
+   */
+  consume(
+    selector: string,
+    queue: string,
+    handler: QueueHandler,
+    options: StreamConsumeOptions = {},
+  ): Promise<QueueConsumer> {
+    return consume(this.#engine, this, selector, queue, handler, options);
+  }
+
   /** Returns the latest record of a log, or undefined when there is none. */
   async last(route: string, options: CallOptions = {}): Promise<StreamRecord | undefined> {
     const signal = signalOf(options, this.#engine);
-    const { entry, files } = await this.#describe(streamLast, route, signal);
-    return entry && (await withFiles(this.#engine, recordOf(route, route, entry), files, 0, signal));
+    const { entry, files, discriminator, headers } = await this.#describe(streamLast, route, signal);
+    const record = entry && recordOf(route, route, { ...entry, discriminator, headers });
+    return record && (await withFiles(this.#engine, record, files, 0, signal));
   }
 
   /** Describes a log. */

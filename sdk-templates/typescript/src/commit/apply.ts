@@ -7,7 +7,7 @@ import { needsOf } from '../base/operation.js';
 import { type Grammar, parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
-import { sendTraced, withHeaders } from '../durable/propagation.js';
+import { type Header, sendTraced, withHeaders } from '../durable/propagation.js';
 import { writeOnce } from '../durable/writing.js';
 import { commitPartsMax, queueBodyMax, recordValueMax } from '../gen/bounds.js';
 import {
@@ -22,13 +22,13 @@ import type { OperationName } from '../gen/names.js';
 import { kvRoutes, leaseRoutes, queueRoutes, streamRoutes } from '../gen/routes.js';
 import { Capability } from '../gen/session.js';
 import { itemOf as valueItem } from '../kv/entry.js';
-import { itemOf as recordItem } from '../stream/append.js';
+import { itemOf as recordItem, tracedRecord } from '../stream/append.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { type Draft, type Item, mayNeedFiles, noBytes, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 
 /** The kinds of parts that a `Commit` builds. The specification may have more. */
-type Kind = 'put' | 'insert' | 'remove' | 'check' | 'append' | 'send' | 'complete';
+type Kind = 'put' | 'insert' | 'remove' | 'check' | 'increment' | 'append' | 'send' | 'complete';
 
 export type Part = Extract<CommitPart, { kind: Kind }> & { readonly attachment?: Attachment };
 
@@ -46,6 +46,7 @@ const grammars: Readonly<Record<Kind, Grammar>> = {
   insert: kvRoutes,
   remove: kvRoutes,
   check: kvRoutes,
+  increment: kvRoutes,
   append: streamRoutes,
   send: queueRoutes,
   complete: queueRoutes,
@@ -71,15 +72,27 @@ export function applyCommit(
       (request: CommitApplyRequest) => {
         const send = (sent: readonly CommitPart[]): Promise<bigint[]> =>
           sendBulk(engine, bulkOf(drafts), { ...request, parts: sent }, signal, (whole) =>
-            writeOnce(engine, op, whole, signal, ({ verdict }) => resultsOf(drafts, verdict)),
+            writeOnce(engine, op, whole, signal, ({ verdict }) => resultsOf(drafts, parts, verdict)),
           );
         const inline = request.parts;
-        if (engine.hooks?.inject === undefined || !inline.some(({ kind }) => kind === 'send')) return send(inline);
+        if (engine.hooks?.inject === undefined || !inline.some((part) => takesTrace(engine, part))) return send(inline);
         return sendTraced(engine, info, (added) =>
-          send(inline.map((part) => (added !== undefined && part.kind === 'send' ? withHeaders(part, added) : part))),
+          send(added === undefined ? inline : tracedParts(engine, request, added)),
         );
       },
     );
+  });
+}
+
+function takesTrace(engine: Engine, part: CommitPart): part is Extract<CommitPart, { kind: 'send' | 'append' }> {
+  return part.kind === 'send' || (part.kind === 'append' && engine.offers(Capability.streamControl));
+}
+
+/** Adds the headers of the hook `inject` to the messages and records of a commit. */
+function tracedParts(engine: Engine, { parts, files }: CommitApplyRequest, added: readonly Header[]): CommitPart[] {
+  return parts.map((part) => {
+    if (!takesTrace(engine, part)) return part;
+    return part.kind === 'send' ? withHeaders(part, added) : tracedRecord(part.route, part, added, files);
   });
 }
 
@@ -168,10 +181,10 @@ function fenceOf(make: () => CommitFence): CommitFence {
   }
 }
 
-function resultsOf(drafts: readonly PartDraft[], verdict: CommitVerdict): bigint[] {
+function resultsOf(drafts: readonly PartDraft[], parts: readonly Part[], verdict: CommitVerdict): bigint[] {
   if (verdict.kind === 'committed') {
-    if (verdict.results.length === drafts.length) return [...verdict.results];
-    throw violation('a commit without one result for each part');
+    if (verdict.results.length !== parts.length) throw violation('a commit without one result for each part');
+    return verdict.results.map((result, i) => (parts[i]?.kind === 'increment' ? BigInt.asIntN(64, result) : result));
   }
   const draft = drafts[verdict.part];
   if (draft === undefined) throw violation('the rejection of a part that the commit does not have');

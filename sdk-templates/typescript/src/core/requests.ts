@@ -30,13 +30,21 @@ export function whenLate<Q, A>(op: Operation<Q, A>, undo: (success: A) => void):
   };
 }
 
-/** Repeats a read for as long as it fails for a reason that passes. A mistake of the broker does not (K-34, S-62). */
-export async function persist<T>(engine: Engine, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+/**
+ * Repeats a request that is safe to resend after every transient error, unless `final` says otherwise. A protocol
+ * violation is not transient (K-34, S-62).
+ */
+export async function persist<T>(
+  engine: Engine,
+  signal: AbortSignal | undefined,
+  request: () => Promise<T>,
+  final?: (error: unknown) => boolean,
+): Promise<T> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return await read();
+      return await request();
     } catch (error) {
-      if (!isTransient(error) || codeOf(error) === 'protocol.violation') throw error;
+      if (!isTransient(error) || codeOf(error) === 'protocol.violation' || final?.(error)) throw error;
     }
     await engine.pause(engine.delay(gapBackoff, attempt), signal);
   }

@@ -69,6 +69,8 @@ export interface Follow {
   readonly labelled?: ((label: number) => void) | undefined;
   /** Called when the request has left the line of those that wait to be sent. */
   readonly sent?: () => void;
+  /** Called when the broker announces that the request waits. */
+  readonly parked?: () => void;
   /** It goes with the operations that have priority, although its own has none (W-57). */
   readonly priority?: boolean;
   /** Its `arrived` makes the room in the byte window (N-10). */
@@ -369,6 +371,7 @@ export class Session implements Receiver {
   /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
   #parked(label: number): void {
     const call = this.#pending.get(label);
+    call?.request.parked?.();
     if (call?.lane === undefined || call.late || !call.request.op.waitsForWriter) return;
     const { lane } = call;
     call.lane = undefined;
@@ -722,4 +725,12 @@ export function record<T>(message: Message<T>, value: T): Uint8Array {
 /** Returns how long a request waits for its route, in milliseconds. */
 export function waitOf({ limits }: Engine): number {
   return Math.min(Math.ceil(limits.requestTimeoutMs), writerWaitMsMax);
+}
+
+/** The most that a transport message takes besides its request. */
+const envelopeBytes = 16;
+
+/** Returns the size of the largest request, which the broker's frame_recv_max may lower. */
+export function roomOf({ frameBytesMax }: Engine): number {
+  return Math.min(recordValueMax, frameBytesMax - envelopeBytes);
 }

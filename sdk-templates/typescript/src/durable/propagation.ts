@@ -1,11 +1,12 @@
-// Passes the trace context of a sender on in the headers of its messages.
+// The headers of messages, records and calls, which also pass the trace context of their sender on.
 
+import { textBytes } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { callHook, type OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { encodePairs } from '../core/method.js';
 
-interface Header {
+export interface Header {
   readonly key: string;
   readonly value: string;
 }
@@ -14,6 +15,34 @@ interface Header {
 interface Messages {
   readonly headers?: readonly Header[] | undefined;
   readonly entries?: readonly Messages[];
+}
+
+/** Copies the headers of a record or call. None are undefined, which leaves the field off the wire. */
+export function encodeHeaders(headers: Readonly<Record<string, string>> | undefined): Header[] | undefined {
+  const pairs = headers === undefined ? [] : encodePairs('headers', headers);
+  return pairs.length === 0 ? undefined : pairs.map(([key, value]) => ({ key, value }));
+}
+
+export function decodeHeaders(headers: readonly Header[] | undefined): Record<string, string> {
+  return headers === undefined ? {} : Object.fromEntries(headers.map(({ key, value }) => [key, value]));
+}
+
+/** What a header takes besides its name and value. */
+const headerBytes = 8;
+
+/** Returns the size of encoded headers, without their count. */
+export function bytesOfHeaders(headers: readonly Header[]): number {
+  return headers.reduce((bytes, { key, value }) => bytes + headerBytes + textBytes(key) + textBytes(value), 0);
+}
+
+/** Calls a handler within the trace context that the hook `extract` finds in the headers of its job or call. */
+export function handleTraced<T>(
+  { hooks }: Engine,
+  subject: { readonly headers: Readonly<Record<string, string>> },
+  handler: () => T,
+): T {
+  const within = hooks?.extract && callHook(() => hooks.extract?.(subject.headers));
+  return typeof within === 'function' ? (within(handler) as T) : handler();
 }
 
 /** Calls `send` with the headers of the hook `inject`, or without them if there are none or they do not fit. */

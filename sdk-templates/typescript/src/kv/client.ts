@@ -1,15 +1,14 @@
-import { checkSubject, failure } from '../base/failures.js';
-import { Sequence } from '../base/sequence.js';
+import { checkSubject } from '../base/failures.js';
+import { type Emit, Sequence } from '../base/sequence.js';
 import type { Engine } from '../core/engine.js';
-import { bigintOf, checked, copyOf, decodeInstant, optionalBigint } from '../core/method.js';
+import { bigintOf, checked, copyOf, optionalBigint } from '../core/method.js';
 import type { CallOptions, SubscribeOptions } from '../core/options.js';
-import { insist, persist, readOnHints } from '../core/requests.js';
+import { insist } from '../core/requests.js';
 import { waitOf } from '../core/session.js';
-import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
+import { type NoticeSubscription, subscribe } from '../core/subscription.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
 import { writeOnce } from '../durable/writing.js';
-import { obsViewItemsMax } from '../gen/bounds.js';
 import {
   type KvBeginReply,
   type KvBeginRequest,
@@ -20,41 +19,22 @@ import {
   kvBegin,
   kvBeginWait,
   kvCommit,
-  kvFeed,
-  kvNotify,
   kvRead,
   kvRollback,
   kvWrite,
 } from '../gen/kv.js';
 import { KvMethods } from '../gen/kv_methods.js';
 import type { OperationName } from '../gen/names.js';
-import { kvRoutes } from '../gen/routes.js';
-import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
-import { attachmentOf, bodyOf, whenUploaded } from '../transfer/bodies.js';
-import { uploadLargeValue } from './entry.js';
-import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './transaction.js';
+import { checkNoAttachment } from '../transfer/attachment.js';
+import { whenUploaded } from '../transfer/bodies.js';
+import { entryOf, type KvEntry, uploadLargeValue } from './entry.js';
+import type { HeldKey } from './held.js';
+import { type HoldOptions, hold } from './hold.js';
+import { getMany } from './many.js';
+import { type KvPair, KvTransaction, type ScanOptions, scanOf } from './transaction.js';
 import { ttlOf } from './ttl.js';
-
-/** A key that has another value than before, or none any more. */
-export interface KvChange {
-  readonly key: Uint8Array;
-  /** Empty when the key is deleted. */
-  readonly value: Uint8Array;
-  readonly deleted: boolean;
-  /** The payload that was stored with the value, if any. */
-  readonly attachment?: Attachment | undefined;
-}
-
-/** The value of a key with its version. */
-export interface KvEntry {
-  readonly value: Uint8Array;
-  /** It changes with every write of the key and never repeats, also after a delete. It is never 0. */
-  readonly version: bigint;
-  /** When the key expires, by the broker's clock. It is undefined for a key without a time to live. */
-  readonly expiresAt: Date | undefined;
-  /** The payload that was stored with the value, if any. */
-  readonly attachment?: Attachment | undefined;
-}
+import type { KvChange } from './view.js';
+import { hints, PrefixWatch } from './watch.js';
 
 /** Options of `set`. */
 export interface SetOptions extends WriteOptions {
@@ -71,8 +51,6 @@ const removal: Change = { verb: KvVerb.remove, value: new Uint8Array() };
 
 /** READ under the name that errors and spans have for it. */
 const read: typeof kvRead = { ...kvRead, name: 'kv.get' satisfies OperationName };
-
-const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
 
 /**
  * Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys are any bytes, and are ordered
@@ -143,10 +121,36 @@ export class KvClient extends KvMethods {
     const engine = this.#engine;
     return await engine.operation(read, route, async () => {
       const { row, expiresAt, files } = await engine.exchange(read, { route, key: copyOf(key, 'key') }, signal);
-      if (row === undefined) return undefined;
-      const value = await bodyOf(engine, route, row.value, files, signal);
-      return { ...row, value, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined, ...attachmentOf(files) };
+      return row && (await entryOf(engine, route, { ...row, expiresAt }, files, 0, signal));
     });
+  }
+
+  /** Is `getEntry` for any number of keys, all as they were at one moment. The result has one item for each key. */
+  getMany(
+    route: string,
+    keys: readonly (Uint8Array | string)[],
+    options: CallOptions = {},
+  ): Promise<(KvEntry | undefined)[]> {
+    return getMany(this.#engine, route, keys, signalOf(options, this.#engine));
+  }
+
+  /**
+   * Waits until a key is absent, inserts it, and keeps it alive until it is released or the client is closed. Use it to
+   * elect a leader or to announce a service. If this process dies, the broker deletes the key after `ttlMs`, which is
+   * from 1 s to an hour (kv_hold_ms_max). The key outlasts reconnects, restarts and failovers that are shorter than its
+   * remaining time. Any other write of the key ends the hold. Key and value must fit one record of 64 KiB.
+   *
+   * A page in the background may get its timers only once a minute, so use a Worker or a ttl of 3 minutes there.
+   */
+  hold(
+    route: string,
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    ttlMs: number,
+    options: HoldOptions = {},
+  ): Promise<HeldKey> {
+    checkOptions(options, ['waitMs', 'signal'], this.#engine);
+    return hold(this.#engine, route, key, value, ttlMs, options);
   }
 
   /**
@@ -251,7 +255,8 @@ export class KvClient extends KvMethods {
    * order of keys. Commits that follow each other closely may come as one. It begins with the first read, goes on over
    * reconnects and restarts, and ends only with an error or when it is left.
    *
-   * It reads the whole prefix for every change and keeps it in memory, at most obs_view_items_max keys.
+   * It keeps the prefix in memory, at most obs_view_items_max keys. A write costs what it has changed; only a broker
+   * without the capability kv_control is asked for the whole prefix each time.
    */
   watchPrefix(
     route: string,
@@ -264,45 +269,8 @@ export class KvClient extends KvMethods {
         checkSubject(kvBegin, route);
         return scanOf({ prefix });
       });
-      let before: readonly KvPair[] | undefined;
-      return readOnHints(this.#engine, hints, route, signal, async () => {
-        const now = await persist(this.#engine, signal, () => this.#load(route, scan, signal));
-        const changes = differences(before ?? [], now);
-        const same = before !== undefined && changes.length === 0;
-        before = now;
-        return same || emit(changes);
-      });
+      const read = (each: Emit<KvPair>) => this.view(route, (tx) => tx.each(scan, each), { signal });
+      return new PrefixWatch(this.#engine, route, scan.low, read, signal).run(emit);
     });
   }
-
-  async #load(route: string, scan: Scan, signal: AbortSignal): Promise<KvPair[]> {
-    const pairs: KvPair[] = [];
-    const keep = async (pair: KvPair): Promise<boolean> => {
-      if (pairs.push(pair) > obsViewItemsMax) throw failure('obs.view_too_large', 'the prefix has too many keys');
-      return true;
-    };
-    await this.view(route, (tx) => tx.each(scan, keep), { signal });
-    return pairs;
-  }
-}
-
-function differs(a: KvPair, b: KvPair): boolean {
-  return a.attachment?.id !== b.attachment?.id || compare(a.value, b.value) !== 0;
-}
-
-/** Compares two lists in the order of keys. What it returns shares no memory with the later one. */
-function differences(before: readonly KvPair[], now: readonly KvPair[]): KvChange[] {
-  const changes: KvChange[] = [];
-  for (let i = 0, j = 0; i < before.length || j < now.length; ) {
-    const [old, pair] = [before[i], now[j]];
-    const order = old === undefined ? 1 : pair === undefined ? -1 : compare(old.key, pair.key);
-    if (old !== undefined && order < 0) {
-      changes.push({ key: old.key, value: new Uint8Array(), deleted: true });
-    } else if (pair !== undefined && (old === undefined || order > 0 || differs(old, pair))) {
-      changes.push({ ...pair, key: pair.key.slice(), value: pair.value.slice(), deleted: false });
-    }
-    if (order <= 0) i++;
-    if (order >= 0) j++;
-  }
-  return changes;
 }

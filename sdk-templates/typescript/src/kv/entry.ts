@@ -1,12 +1,41 @@
-// Values that are large or have an attachment.
+// The entry of a key, whose value may be large or have an attachment.
 
 import { textBytes } from '../base/codec.js';
 import type { OneWay } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
+import { decodeInstant } from '../core/method.js';
 import { encode } from '../core/session.js';
 import { kvValueBytesMax } from '../gen/bounds.js';
 import type { Attachment } from '../transfer/attachment.js';
-import { type Item, mayNeedFiles, uploadLargeBodies } from '../transfer/bodies.js';
+import { attachmentOf, bodyOf, type Files, type Item, mayNeedFiles, uploadLargeBodies } from '../transfer/bodies.js';
+
+/** The value of a key with its version. */
+export interface KvEntry {
+  readonly value: Uint8Array;
+  /** It changes with every write of the key and never repeats, also after a delete. It is never 0. */
+  readonly version: bigint;
+  /** When the key expires, by the broker's clock. It is undefined for a key without a time to live. */
+  readonly expiresAt: Date | undefined;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
+}
+
+/** Returns an item of a reply as an entry, and fetches its value if that is large. */
+export async function entryOf(
+  engine: Engine,
+  route: string,
+  { value, version, expiresAt }: Pick<KvEntry, 'value' | 'version'> & { readonly expiresAt: bigint | undefined },
+  files: Files,
+  index: number,
+  signal: AbortSignal | undefined,
+): Promise<KvEntry> {
+  return {
+    version,
+    value: await bodyOf(engine, route, value, files, signal, index),
+    expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined,
+    ...attachmentOf(files, index),
+  };
+}
 
 interface Pair {
   readonly route: string;

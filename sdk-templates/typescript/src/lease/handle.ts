@@ -1,11 +1,10 @@
-import { Deferred, lookFirst, orAbort, underBoth } from '../base/clock.js';
-import { FitzError, type LeaseLostError } from '../base/error.js';
-import { expiry, marginMs } from '../base/expiry.js';
+import { orAbort, underBoth } from '../base/clock.js';
+import type { LeaseLostError } from '../base/error.js';
 import { failure, leaseLost } from '../base/failures.js';
 import { type CallOptions, checkTtl } from '../core/options.js';
 import type { Session } from '../core/session.js';
+import { Tenure } from '../core/tenure.js';
 import { signalOf } from '../core/unknown.js';
-import { renewFraction, renewJitter, retryBackoff } from '../gen/defaults.js';
 import { leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason, LeaseState } from '../gen/names.js';
 import { type LeaseKey, lostBy, release, renew, type Terms } from './acquire.js';
@@ -20,146 +19,74 @@ const unseen: FinalizationRegistry<Held> = new FinalizationRegistry((held) => {
 const released: DOMException = /* @__PURE__ */ new DOMException('the lease was released', 'AbortError');
 
 /** A lease without its handle. */
-export class Held {
+export class Held extends Tenure<LeaseLostError, bigint> {
   readonly session: Session;
   readonly key: LeaseKey;
-  readonly life: AbortController = new AbortController();
   /** The program has lost sight of the handle. */
   unseen = false;
   token: bigint;
-  state: LeaseState = 'held';
-  lost: LeaseLostError | undefined;
-  deadline = 0;
 
   readonly #leases: LeaseService;
-  readonly #autoRenew: boolean;
-  #ttlMs = 0;
-  #failures = 0; // of renewals in a row
-  #turn: Promise<unknown> = Promise.resolve(); // the last RENEW: the deadline of the broker is that of the last one
-  #stopExpiry: () => void = () => {};
-  #stopRenewal: () => void = () => {};
 
   constructor(session: Session, { key, ttlMs, autoRenew }: Terms, token: bigint, sent: number) {
+    super(session.engine, autoRenew);
     this.session = session;
     this.key = key;
     this.token = token;
-    this.#autoRenew = autoRenew;
-    this.#leases = session.engine.service(LeaseService);
+    this.#leases = this.engine.service(LeaseService);
     this.#leases.held.add(this);
-    lookFirst(this.life.signal, () => this.look());
-    this.#renewed(sent, ttlMs);
+    this.renewed(sent, ttlMs);
   }
 
-  /** Sets the times after a request of that instant has succeeded. */
-  #renewed(sent: number, ttlMs: number): void {
-    this.#ttlMs = ttlMs;
-    this.#failures = 0;
-    this.#expireAt(expiry(sent, ttlMs));
-    this.#renewAt(sent + this.session.engine.spread(ttlMs / renewFraction, renewJitter)); // L-96
-  }
-
-  #expireAt(deadline: number): void {
-    this.deadline = deadline;
-    this.#stopExpiry();
-    this.#stopExpiry = this.#at(deadline, () => this.look());
-  }
-
-  #renewAt(instant: number): void {
-    this.#stopRenewal();
-    if (!this.#autoRenew) return;
-    this.#stopRenewal = this.#at(instant, () => {
-      const { engine } = this.session;
-      if (this.unseen) {
-        // it is renewed without end
-        this.unseen = false;
-        engine.event({ name: 'fitz.lease.leaked', route: this.key.route });
-      }
-      this.renew(undefined, this.life.signal).catch(() => {}); // it is tried again
-    });
-  }
-
-  #at(instant: number, fn: () => void): () => void {
-    const { clock } = this.session.engine;
-    return clock.setTimer(Math.max(instant - clock.now(), 0), fn);
-  }
-
-  /**
-   * Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may have
-   * ended the session.
-   */
-  look(): void {
-    if (this.state !== 'held') return;
-    this.session.look();
-    if (this.session.engine.clock.now() >= this.deadline) this.lose('expired');
-  }
-
-  /**
-   * Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-   * answers that it is gone (L-97). Without a ttl it uses that of the RENEW before it, which may still be under way.
-   */
-  async renew(ttlMs: number | undefined, signal: AbortSignal): Promise<void> {
-    const before = this.#turn;
-    const turn = new Deferred<void>();
-    this.#turn = turn.promise;
-    try {
-      await orAbort(before, signal);
-      await this.#renew(ttlMs ?? this.#ttlMs, signal);
-    } finally {
-      before.then(() => turn.resolve());
+  override renewNow(): void {
+    if (this.unseen) {
+      // it is renewed without end
+      this.unseen = false;
+      this.engine.event({ name: 'fitz.lease.leaked', route: this.key.route });
     }
+    super.renewNow();
   }
 
-  async #renew(ttlMs: number, signal: AbortSignal): Promise<void> {
-    const { engine } = this.session;
-    const { route } = this.key;
-    signal.throwIfAborted();
-    const sent = engine.clock.now();
-    const before = this.deadline;
-    this.#expireAt(Math.min(before, expiry(sent, ttlMs))); // a shorter ttl counts as soon as it is sent
-    try {
-      const token = await renew(this.session, this.key, this.token, ttlMs, signal);
-      if (this.#isOver) return; // a late answer changes nothing
-      this.token = token;
-      this.#renewed(sent, ttlMs);
-      engine.event({ name: 'fitz.lease.renewed', route });
-    } catch (error) {
-      const reason = lostBy(error);
-      if (reason !== undefined) this.lose(reason, error);
-      if (!this.#isOver) {
-        if (error instanceof FitzError && error.outcome === 'rejected') this.#expireAt(before); // the broker has not changed it
-        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
-        engine.event({ name: 'fitz.lease.renew_failed', route, error });
-      }
-      throw error;
-    }
+  /** Also ends a lease whose session the broker may have ended (L-104). */
+  override look(): void {
+    if (this.state === 'held') this.session.look();
+    super.look();
   }
 
-  get #isOver(): boolean {
-    return this.state !== 'held' || this.session.engine.clock.now() >= this.deadline;
+  protected override send(ttlMs: number, signal: AbortSignal): Promise<bigint> {
+    return renew(this.session, this.key, this.token, ttlMs, signal);
+  }
+
+  protected override granted(token: bigint): void {
+    this.token = token;
+    this.engine.event({ name: 'fitz.lease.renewed', route: this.key.route });
+  }
+
+  protected override failed(error: unknown): void {
+    const reason = lostBy(error);
+    if (reason !== undefined) this.lose(reason, error);
+    if (!this.isOver) this.engine.event({ name: 'fitz.lease.renew_failed', route: this.key.route, error });
+  }
+
+  protected override expired(): void {
+    this.lose('expired');
   }
 
   /** Ends the lease once. False: it had ended. After true the key is still to be left. */
   #end(lost?: LeaseLostError): boolean {
-    if (this.state !== 'held') return false;
-    this.state = lost === undefined ? 'released' : 'lost';
-    this.lost = lost;
-    this.#stopExpiry();
-    this.#stopRenewal();
+    if (!this.stop(lost)) return false;
     this.#leases.held.delete(this);
     unseen.unregister(this); // a listener of the signal may keep the handle, and the registry would keep the listener
     this.life.abort(lost ?? released);
-    if (lost !== undefined) this.session.engine.event({ name: 'fitz.lease.lost', route: this.key.route, error: lost });
+    if (lost !== undefined) this.engine.event({ name: 'fitz.lease.lost', route: this.key.route, error: lost });
     return true;
   }
 
   /** Ends a lease that others may hold from now on. */
   lose(reason: LeaseLostReason, cause?: unknown): void {
-    const { engine } = this.session;
     if (!this.#end(leaseLost(this.key.route, reason, cause))) return;
     if (reason !== 'expired' || cause !== undefined) return this.#leases.keys.leave(this.key);
-    // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The margin is
-    // the program's, to end its work before others begin.
-    engine.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {}));
+    this.afterMargin(() => this.#free());
   }
 
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
@@ -222,9 +149,7 @@ export class Lease implements AsyncDisposable {
 
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs(): number {
-    this.#held.look();
-    const { clock } = this.#held.session.engine;
-    return this.#held.state === 'held' ? this.#held.deadline - clock.now() : 0;
+    return this.#held.remainingMs;
   }
 
   /**

@@ -1,4 +1,4 @@
-import { checkSubject, invalid, isUnsent } from '../base/failures.js';
+import { checkSubject, isUnsent } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
 import { type CallOptions, checkNumber, type SubscribeOptions, units } from '../core/options.js';
@@ -8,7 +8,8 @@ import { queueBatchMax } from '../gen/bounds.js';
 import { queueFeed, queueNotify } from '../gen/queue.js';
 import { QueueMethods } from '../gen/queue_methods.js';
 import { queueRoutes } from '../gen/routes.js';
-import { consumeDefaults, QueueConsumer } from './consumer.js';
+import { type ConsumeOptions, prepareConsumer } from './consume.js';
+import type { QueueConsumer } from './consumer.js';
 import { fetchBodies } from './fetch.js';
 import type { QueueHandler } from './job.js';
 import { type QueueMessage, receiveDefaults, reservationOf, secondMs } from './message.js';
@@ -25,38 +26,6 @@ export interface ReceiveOptions extends CallOptions {
   readonly reservationMs?: number | undefined;
   /** Also receives messages that have an attachment. By default they wait for a client that asks for them. */
   readonly attachments?: boolean | undefined;
-}
-
-/** Options of a consumer. The signal gives up the first request, and means nothing once that has succeeded. */
-export interface ConsumeOptions extends CallOptions {
-  /** Handlers that run at a time, up to queue_batch_max. Further messages wait in the broker. */
-  readonly concurrency?: number | undefined;
-  /**
-   * How long a message is reserved, in whole seconds. It is renewed while the handler runs, so set it above the longest
-   * time for which a handler blocks the event loop. The default is 30 s. A longer one costs an fsync for each job, and
-   * the job of a killed worker waits that long.
-   */
-  readonly reservationMs?: number | undefined;
-  /**
-   * How many messages are fetched ahead of the free handlers, up to queue_batch_max. The default is 0. It speeds up
-   * short jobs. The messages are released when one of them has waited, or a handler has run, for a second.
-   */
-  readonly prefetch?: number | undefined;
-  /**
-   * The time limit of a handler, in whole milliseconds. At the limit its signal aborts, and the attempt fails unless
-   * the handler calls `complete`, or succeeds without taking the signal. The default, which zero also selects, is no
-   * limit.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** Also handles messages that have an attachment. By default they wait for a consumer that asks for them. */
-  readonly attachments?: boolean | undefined;
-  /** Completes a message whenever its handler returns, even after its signal has aborted. By default it runs again. */
-  readonly completeOnReturn?: boolean | undefined;
-  /**
-   * Stops the consumer with `consumer.stuck` when every slot has a handler that has ignored its timeout, so that the
-   * process can exit and be restarted. By default that is logged once a minute.
-   */
-  readonly stopWhenStuck?: boolean | undefined;
 }
 
 const hints = {
@@ -132,29 +101,8 @@ export class QueueClient extends QueueMethods {
       this.#engine,
     );
     const engine = this.#engine;
-    return engine.operation(queueReceive, selector, () => {
-      const { concurrency = consumeDefaults.concurrency, reservationMs = consumeDefaults.reservationMs } = options;
-      const { prefetch = consumeDefaults.prefetch, timeoutMs = consumeDefaults.timeoutMs } = options;
-      checkNumber('concurrency', concurrency, 1, queueBatchMax);
-      checkNumber('prefetch', prefetch, 0, queueBatchMax);
-      checkNumber('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER);
-      if (typeof handler !== 'function') throw invalid('handler must be a function');
-      if (Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')) {
-        throw invalid('handler must not be a generator function: its body would never run');
-      }
-      checkSubject(queueReceive, selector);
-      reservationOf(reservationMs);
-      const settings = {
-        concurrency,
-        reservationMs,
-        prefetch,
-        timeoutMs,
-        attachments: Boolean(options.attachments),
-        completeOnReturn: Boolean(options.completeOnReturn),
-        stopWhenStuck: Boolean(options.stopWhenStuck),
-      };
-      return new QueueConsumer(engine, selector, handler, settings).start(options.signal);
-    });
+    const start = () => prepareConsumer(engine, selector, handler, options)(options.signal);
+    return engine.operation(queueReceive, selector, start);
   }
 
   /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */

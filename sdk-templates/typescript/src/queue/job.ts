@@ -1,8 +1,8 @@
 import { Deferred, lookFirst } from '../base/clock.js';
 import { failure } from '../base/failures.js';
-import { callHook } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
+import { handleTraced } from '../durable/propagation.js';
 import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import type { Alarm } from './alarm.js';
@@ -179,9 +179,7 @@ export class Job implements Handling {
     const handler = message.unfetched ? this.#fetchAndCall.bind(this) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(engine.clock.now()));
-    const { hooks } = engine;
-    const within = hooks?.extract && callHook(() => hooks.extract?.(message.headers));
-    return typeof within === 'function' ? within(() => handler(message, signal)) : handler(message, signal);
+    return handleTraced(engine, message, () => handler(message, signal));
   }
 
   /** Makes fetching a large body the first part of the handler, so that renewals and the timeout cover it. */

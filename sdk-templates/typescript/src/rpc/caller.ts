@@ -2,9 +2,11 @@ import { Deferred, onAbort, orAbort, underBoth } from '../base/clock.js';
 import { encodeRecord, textBytes } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, failure, invalid, violation } from '../base/failures.js';
+import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
 import { bytesOf, windowOf } from '../core/window.js';
+import { bytesOfHeaders, encodeHeaders, type Header, injectedHeaders, withHeaders } from '../durable/propagation.js';
 import {
   attachmentListBytes,
   rpcBudgetMsMax,
@@ -28,7 +30,11 @@ export interface Terms {
   readonly signal: AbortSignal | undefined;
   readonly upload: AttachmentSource | undefined;
   readonly download: WritableStream<Uint8Array> | undefined;
+  readonly headers: Readonly<Record<string, string>> | undefined;
 }
+
+/** The most that a call takes to carry headers, besides the headers. */
+const carrierBytes = 8;
 
 /** Reports whether a write has failed only because the worker does not read the pipe, which the call's end explains. */
 function isUnread(error: unknown): boolean {
@@ -48,6 +54,8 @@ export class Call implements Outgoing {
   #id: string = noId;
   #calls: Calls | undefined; // once it is sent
   #body: Uint8Array | undefined; // for a resend; a call with pipes has none
+  #headers: readonly Header[] | undefined; // the caller's own
+  #injected: readonly Header[] = [];
   #failure: unknown; // why this client has given it up
   #life: AbortController | undefined; // of its transfers, if it has any
   #backlog: Promise<void> | undefined; // frames that wait for a transfer; it never rejects
@@ -61,13 +69,16 @@ export class Call implements Outgoing {
     this.#dueAt = engine.clock.now() + terms.timeoutMs;
   }
 
-  async run(content: Uint8Array | string): Promise<void> {
+  async run(content: Uint8Array | string, info: OperationInfo): Promise<void> {
     const { timeoutMs, signal, upload, download } = this.#terms;
     signal?.throwIfAborted();
     if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
     if (download !== undefined && download?.locked !== false)
       throw invalid('download must be an unlocked WritableStream');
     if (upload !== undefined || download !== undefined) this.#engine.require(Capability.transfer);
+    this.#headers = encodeHeaders(this.#terms.headers);
+    if (this.#headers !== undefined) this.#engine.require(Capability.callHeaders);
+    this.#injected = injectedHeaders(this.#engine, info);
     const body = bytesOf(content);
     const large = this.#isLarge(body);
     if (large || upload !== undefined) this.#sendWithPipes(body, large);
@@ -120,15 +131,30 @@ export class Call implements Outgoing {
     if (length <= smallBodyBytes || !this.#engine.offers(Capability.transfer)) return false;
     const { upload, download } = this.#terms;
     const tail = upload === undefined && download === undefined ? 0 : attachmentListBytes;
-    return length > rpcRequestBodyMax - textBytes(this.#route) - tail;
+    const headers = this.#headers === undefined ? 0 : carrierBytes + bytesOfHeaders(this.#headers);
+    return length > rpcRequestBodyMax - textBytes(this.#route) - tail - headers;
   }
 
-  #message(body: Uint8Array, files: Files): Uint8Array {
+  #message(body: Uint8Array, files: Files, headers = this.#headers): Uint8Array {
     const attachments = this.#terms.download !== undefined || undefined;
-    const budgeted = this.#dueAt < Infinity || attachments || files !== undefined;
+    const budgeted = this.#dueAt < Infinity || attachments || files !== undefined || headers !== undefined;
     const ext = budgeted ? { budget: Math.min(Math.ceil(this.#leftMs), rpcBudgetMsMax) } : undefined;
-    const request = { callId: this.#id, route: this.#route, body, ext, attachments, files };
+    const request = { callId: this.#id, route: this.#route, body, ext, attachments, files, headers };
     return encodeRecord(rpcCall.type, encode(rpcCall, request));
+  }
+
+  /** Returns the message for a session, with the headers of the hook `inject` if they fit and the broker takes them. */
+  #messageFor(session: Session, body: Uint8Array, files: Files): Uint8Array {
+    if (this.#headers !== undefined) session.require(Capability.callHeaders);
+    if (this.#injected.length > 0 && session.offers(Capability.callHeaders)) {
+      try {
+        const traced = this.#message(body, files, withHeaders({ headers: this.#headers }, this.#injected).headers);
+        if (traced.length <= this.#engine.frameBytesMax) return traced;
+      } catch {
+        // They exceed a limit. Tracing must not make a call fail.
+      }
+    }
+    return this.#message(body, files);
   }
 
   async #send(body: Uint8Array, files: Files, signal: AbortSignal | undefined): Promise<void> {
@@ -140,7 +166,7 @@ export class Call implements Outgoing {
       if (session === undefined) return false;
       const calls = callsOf(session);
       this.#id = calls.nextId();
-      window.charge(session, this.#message(body, files));
+      window.charge(session, this.#messageFor(session, body, files));
       calls.outgoing.set(this.#id, this);
       this.#calls = calls;
       return true;

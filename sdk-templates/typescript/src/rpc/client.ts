@@ -1,6 +1,7 @@
 import { underBoth } from '../base/clock.js';
 import { concat } from '../base/codec.js';
 import { checkSubject, invalid } from '../base/failures.js';
+import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { type CallOptions as Abortable, checkNumber } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
@@ -22,6 +23,8 @@ export interface CallOptions extends Abortable {
    * allows at most its rpc_deadline_ms.
    */
   readonly timeoutMs?: number | undefined;
+  /** Strings that the handler reads from its request: at most 32 (rpc_headers_max), and 8 KiB together. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
    * A payload of any size that the handler reads as its request's `attachment`, while it is being sent. Only a worker
    * with the option `attachments` gets such a call.
@@ -65,14 +68,14 @@ export class RpcClient extends RpcMethods {
    * draining broker has rejected it.
    */
   async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#engine);
+    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal'], this.#engine);
     const engine = this.#engine;
-    const { signal, upload, download } = options;
+    const { signal, upload, download, headers } = options;
     const unlimited = upload !== undefined || download !== undefined;
     const { timeoutMs = unlimited ? Infinity : engine.limits.requestTimeoutMs } = options;
     const answer = new Joined();
-    const call = new Call(engine, route, { timeoutMs, signal, upload, download }, answer);
-    await engine.operation(rpcCall, route, () => call.run(body));
+    const call = new Call(engine, route, { timeoutMs, signal, upload, download, headers }, answer);
+    await engine.operation(rpcCall, route, (info) => call.run(body, info));
     return concat(answer.frames);
   }
 
@@ -84,15 +87,17 @@ export class RpcClient extends RpcMethods {
    * a call whose connection is too slow for the frames (P-19).
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#engine);
+    checkOptions(options, ['timeoutMs', 'headers', 'upload', 'download', 'signal'], this.#engine);
     const engine = this.#engine;
-    const { timeoutMs = Infinity, signal, upload, download } = options;
+    const { timeoutMs = Infinity, signal, upload, download, headers } = options;
     const left = new AbortController();
-    const run = (either: AbortSignal) =>
-      new Call(engine, route, { timeoutMs, signal: either, upload, download }, answer).run(body);
+    const run = (either: AbortSignal, info: OperationInfo) =>
+      new Call(engine, route, { timeoutMs, signal: either, upload, download, headers }, answer).run(body, info);
     const start = (): void => {
       const end = (error: unknown): void => answer.end(error);
-      engine.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
+      engine
+        .operation(rpcCall, route, (info) => underBoth(left.signal, signal, (either) => run(either, info)))
+        .then(end, end);
     };
     const answer: Streamed = new Streamed(
       Infinity,

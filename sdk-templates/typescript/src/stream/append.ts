@@ -2,14 +2,24 @@
 
 import { textBytes } from '../base/codec.js';
 import { checkSubject, invalid, ownRefusal } from '../base/failures.js';
+import { needsOf } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { copyOf } from '../core/method.js';
 import { insist } from '../core/requests.js';
-import { encode, type Session, waitOf } from '../core/session.js';
+import { encode, roomOf, waitOf } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
+import { bytesOfHeaders, encodeHeaders, type Header, sendTraced, withHeaders } from '../durable/propagation.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
 import { writeOnce } from '../durable/writing.js';
-import { recordValueMax, streamAppendRecordsMax, streamRecordBytesMax } from '../gen/bounds.js';
+import {
+  attachmentListBytes,
+  recordValueMax,
+  streamAppendRecordsMax,
+  streamHeadersBytesMax,
+  streamHeadersMax,
+  streamRecordBytesMax,
+} from '../gen/bounds.js';
+import { Capability } from '../gen/session.js';
 import {
   type StreamAppendBatchRequest,
   type StreamAppendRequest,
@@ -23,14 +33,23 @@ import {
   streamRollback,
 } from '../gen/stream.js';
 import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
-import { type Draft, type Item, mayNeedFiles, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
+import {
+  type Draft,
+  type Files,
+  type Item,
+  mayNeedFiles,
+  uploadLargeBodies,
+  whenUploaded,
+} from '../transfer/bodies.js';
 
 /** A record that is to be appended. It is copied at once, a text as UTF-8. */
 export interface StreamEntry {
   readonly body: Uint8Array | string;
   readonly metadata?: Uint8Array | string | undefined;
-  /** What the conditions of a read look at. It is not returned with the record. */
+  /** What the conditions of a read or a consumer look at. */
   readonly type?: string | undefined;
+  /** Strings that readers and consumers get with the record: at most 24 (stream_headers_max), and 3 KiB together. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** The most that an APPEND_BATCH takes besides its route and records. */
@@ -43,25 +62,51 @@ const recordBytes = 12;
 const filesBytes = 5;
 const fileBytes = 29;
 
-/** The most that a transport message takes besides its request. */
-const envelopeBytes = 16;
+/** The most that a record's list of headers takes besides the headers, and that a batch takes to carry such lists. */
+const listBytes = 9;
+const carrierBytes = 6;
 
 /** Copies an entry. */
 export function newRecordOf(entry: StreamEntry): StreamNewRecord {
-  checkOptions(entry, ['body', 'metadata', 'type']);
+  checkOptions(entry, ['body', 'metadata', 'type', 'headers']);
   const { body, metadata = '', type } = entry;
   const discriminator = type || '';
   if (typeof discriminator !== 'string') throw invalid('type must be a string');
-  return { body: copyOf(body, 'body'), metadata: copyOf(metadata, 'metadata'), discriminator };
+  const headers = encodeHeaders(entry.headers);
+  return { body: copyOf(body, 'body'), metadata: copyOf(metadata, 'metadata'), discriminator, headers };
 }
 
-export function itemOf(route: string, { body, metadata }: StreamNewRecord, attachment: Attachment | undefined): Item {
-  return { route, body, inlineMax: streamRecordBytesMax - textBytes(route) - metadata.length, attachment };
+function headersBytes({ headers }: StreamNewRecord): number {
+  return headers === undefined ? 0 : listBytes + bytesOfHeaders(headers);
+}
+
+/** Returns the longest body that a record can have inline. */
+function inlineMaxOf(route: string, record: StreamNewRecord): number {
+  return streamRecordBytesMax - textBytes(route) - record.metadata.length - headersBytes(record);
+}
+
+export function itemOf(route: string, record: StreamNewRecord, attachment: Attachment | undefined): Item {
+  return { route, body: record.body, inlineMax: inlineMaxOf(route, record), attachment };
+}
+
+/** Adds the headers of the hook `inject` to a record, unless it would then exceed a limit (S-66). */
+export function tracedRecord<R extends StreamNewRecord>(
+  route: string,
+  record: R,
+  injected: readonly Header[],
+  files: Files,
+): R {
+  const traced = withHeaders(record, injected);
+  const { headers = [], body } = traced;
+  const room = inlineMaxOf(route, traced) - (files === undefined ? 0 : attachmentListBytes);
+  const fits = headers.length <= streamHeadersMax && bytesOfHeaders(headers) <= streamHeadersBytesMax;
+  return fits && body.length <= room ? traced : record;
 }
 
 function draftOf(request: StreamAppendBatchRequest, attachment: Attachment | undefined): Draft<typeof request> {
   return {
     items: request.records.map((record) => itemOf(request.route, record, attachment)),
+    needs: needsOf(streamAppendBatch, request),
     build: (bodies, files) => {
       const records = request.records.map((record, i) => ({ ...record, body: bodies[i] as Uint8Array }));
       return { ...request, records, files };
@@ -80,7 +125,7 @@ function appendOf(
   appendSession: bigint,
   first: bigint,
 ): StreamAppendRequest {
-  const { body, metadata, discriminator } = batch.records[i] as StreamNewRecord;
+  const { body, metadata, discriminator, headers } = batch.records[i] as StreamNewRecord;
   const files = batch.files?.filter(({ index }) => index === i).map((file) => ({ ...file, index: 0 }));
   return {
     appendSession,
@@ -89,6 +134,7 @@ function appendOf(
     metadata: metadata.length === 0 ? undefined : metadata,
     discriminator: discriminator || undefined,
     files: files?.length ? files : undefined,
+    headers,
   };
 }
 
@@ -101,13 +147,27 @@ export function append(
   expectedOffset?: bigint,
 ): Promise<bigint> {
   const { buffered, attachment, signal } = options;
-  return engine.operation(streamAppend, route, () => {
-    const request = { route, records: entries.map(newRecordOf), expectedOffset, sync: !buffered, wait: waitOf(engine) };
+  return engine.operation(streamAppend, route, (info) => {
+    const request: StreamAppendBatchRequest = {
+      route,
+      records: entries.map(newRecordOf),
+      expectedOffset,
+      sync: !buffered,
+      wait: waitOf(engine),
+    };
     checkSubject(streamAppendBatch, route);
     if (entries.length !== 1) checkNoAttachment(options);
     const plain = !request.records.some(({ body }) => mayNeedFiles(body, attachment));
-    return whenUploaded(plain ? request : uploadLargeBodies(engine, draftOf(request, attachment), signal), (uploaded) =>
-      send(engine, uploaded, signal),
+    return whenUploaded(
+      plain ? request : uploadLargeBodies(engine, draftOf(request, attachment), signal),
+      (uploaded) => {
+        if (engine.hooks?.inject === undefined || !engine.offers(Capability.streamControl))
+          return send(engine, uploaded, signal);
+        return sendTraced(engine, info, (added) => {
+          const records = added && uploaded.records.map((record) => tracedRecord(route, record, added, uploaded.files));
+          return send(engine, records ? { ...uploaded, records } : uploaded, signal);
+        });
+      },
     );
   });
 }
@@ -118,8 +178,8 @@ async function send(
   signal: AbortSignal | undefined,
 ): Promise<bigint> {
   const bytes = sizeOf(request);
-  const session = engine.usable ?? (await engine.ready(signal, () => Math.min(bytes, recordValueMax)));
-  if (request.records.length > streamAppendRecordsMax || bytes > roomOf(session)) {
+  if (engine.usable === undefined) await engine.ready(signal, () => Math.min(bytes, recordValueMax));
+  if (request.records.length > streamAppendRecordsMax || bytes > roomOf(engine)) {
     return appendInSession(engine, request, signal);
   }
   const op = { ...streamAppendBatch, name: streamAppend.name };
@@ -128,15 +188,13 @@ async function send(
 
 function sizeOf({ route, records, files }: StreamAppendBatchRequest): number {
   let bytes = requestBytes + textBytes(route) + (files === undefined ? 0 : filesBytes + files.length * fileBytes);
-  for (const { body, metadata, discriminator } of records) {
+  let carried = 0;
+  for (const record of records) {
+    const { body, metadata, discriminator } = record;
+    carried += headersBytes(record);
     bytes += recordBytes + body.length + metadata.length + (discriminator === '' ? 0 : textBytes(discriminator));
   }
-  return bytes;
-}
-
-/** Returns the size of the largest request, which the broker's frame_recv_max may lower. */
-function roomOf({ hello }: Session): number {
-  return Math.min(recordValueMax, (hello.lifecycle?.maxFrameBytes || Infinity) - envelopeBytes);
+  return carried === 0 ? bytes : bytes + carrierBytes + carried;
 }
 
 function appendInSession(
@@ -152,6 +210,7 @@ function appendInSession(
     rollback: (session, { appendSession }) => insist(session, streamRollback, { appendSession }),
   };
   return transact(engine, terms, signal, async (transaction, { appendSession, nextOffset: first }) => {
+    transaction.session.require(needsOf(streamAppendBatch, batch));
     if (expectedOffset !== undefined && expectedOffset !== first) {
       throw ownRefusal('stream.concurrency_conflict', `the next offset is ${first}, not ${expectedOffset}`);
     }

@@ -7,6 +7,7 @@ import { type CallOptions, checkNumber } from '../core/options.js';
 import { persist } from '../core/requests.js';
 import type { Follow } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
+import { decodeHeaders, type Header } from '../durable/propagation.js';
 import { streamFetchWaitMsMax, streamReadItemsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import {
@@ -37,6 +38,10 @@ export interface StreamRecord {
   readonly position: bigint;
   readonly body: Uint8Array;
   readonly metadata: Uint8Array;
+  /** Empty if the record has no type, or the broker lacks the capability stream_control. */
+  readonly type: string;
+  /** The headers that it was appended with. */
+  readonly headers: Readonly<Record<string, string>>;
   /** Wall clock of the broker at the commit. */
   readonly createdAt: Date;
   /** The payload that was appended with the record, if any. */
@@ -81,8 +86,14 @@ function axisOf(selector: string): Axis {
   return axes.at(segments.findIndex((segment) => segment.includes('*'))) as Axis;
 }
 
+/** What only a broker with the capability stream_control returns of a record. */
+interface Labels {
+  readonly discriminator?: string | undefined;
+  readonly headers?: readonly Header[] | undefined;
+}
+
 /** Reads a record of a selector. The layout of the global scope has the fields of every other. */
-export function recordOf(selector: string, route: string, entry: StreamGlobalEntry): StreamRecord {
+export function recordOf(selector: string, route: string, entry: StreamGlobalEntry & Labels): StreamRecord {
   return {
     route,
     offset: entry.resourceOffset,
@@ -92,6 +103,8 @@ export function recordOf(selector: string, route: string, entry: StreamGlobalEnt
     position: (entry[axisOf(selector)] ?? 0n) + 1n,
     body: entry.body,
     metadata: entry.metadata ?? new Uint8Array(),
+    type: entry.discriminator ?? '',
+    headers: decodeHeaders(entry.headers),
     createdAt: new Date(Number(entry.createdAt)),
   };
 }

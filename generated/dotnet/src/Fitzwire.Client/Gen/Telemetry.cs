@@ -78,6 +78,15 @@ public static class FitzTelemetry
     /// <summary>Remove one key.</summary>
     public const string KvDeleteOperation = "kv.delete";
 
+    /// <summary>Read several keys from one snapshot.</summary>
+    public const string KvGetManyOperation = "kv.get_many";
+
+    /// <summary>Hold a key, including the time spent waiting.</summary>
+    public const string KvHoldOperation = "kv.hold";
+
+    /// <summary>Release a held key.</summary>
+    public const string KvReleaseOperation = "kv.release";
+
     /// <summary>Change keys, streams and queues, all or nothing.</summary>
     public const string CommitOperation = "commit";
 

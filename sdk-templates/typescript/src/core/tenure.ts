@@ -1,0 +1,143 @@
+import { Deferred, lookFirst, orAbort } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { expiry, marginMs } from '../base/expiry.js';
+import { renewFraction, renewJitter, retryBackoff } from '../gen/defaults.js';
+import type { LeaseState } from '../gen/names.js';
+import type { Engine } from './engine.js';
+
+/**
+ * The deadline, the renewals and the lost signal of something that is held for a time: a lease or a key (L-95, L-96).
+ * `Grant` is the result of a renewal. A subclass calls `renewed` at the end of its constructor.
+ */
+export abstract class Tenure<Lost extends FitzError, Grant> {
+  readonly engine: Engine;
+  readonly life: AbortController = new AbortController();
+  state: LeaseState = 'held';
+  lost: Lost | undefined;
+  deadline = 0;
+
+  readonly #autoRenew: boolean;
+  #ttlMs = 0;
+  #failures = 0; // of renewals in a row
+  #turn: Promise<unknown> = Promise.resolve(); // the last renewal: the deadline of the broker is that of the last one
+  #stopExpiry: () => void = () => {};
+  #stopRenewal: () => void = () => {};
+
+  constructor(engine: Engine, autoRenew: boolean) {
+    this.engine = engine;
+    this.#autoRenew = autoRenew;
+    lookFirst(this.life.signal, () => this.look());
+  }
+
+  /** Sends one renewal. */
+  protected abstract send(ttlMs: number, signal: AbortSignal): Promise<Grant>;
+
+  /** Takes the result of a renewal that has succeeded in time. */
+  protected granted?(grant: Grant): void;
+
+  /** Takes the error of a renewal, and ends the tenure if the error says that it is over. */
+  protected abstract failed(error: unknown): void;
+
+  /** Ends the tenure at its deadline. */
+  protected abstract expired(): void;
+
+  /** Sets the times after a request of that instant has succeeded. */
+  protected renewed(sent: number, ttlMs: number): void {
+    this.#ttlMs = ttlMs;
+    this.#failures = 0;
+    this.#expireAt(expiry(sent, ttlMs));
+    this.#renewAt(sent + this.engine.spread(ttlMs / renewFraction, renewJitter));
+  }
+
+  #expireAt(deadline: number): void {
+    this.deadline = deadline;
+    this.#stopExpiry();
+    this.#stopExpiry = this.#at(deadline, () => this.look());
+  }
+
+  #renewAt(instant: number): void {
+    this.#stopRenewal();
+    if (this.#autoRenew) this.#stopRenewal = this.#at(instant, () => this.renewNow());
+  }
+
+  /** Renews in the background. A failure is retried until the deadline. */
+  renewNow(): void {
+    this.#stopRenewal();
+    this.renew(undefined, this.life.signal).catch(() => {});
+  }
+
+  #at(instant: number, fn: () => void): () => void {
+    const { clock } = this.engine;
+    return clock.setTimer(Math.max(instant - clock.now(), 0), fn);
+  }
+
+  /** Ends a tenure whose deadline has passed although no timer has come yet (L-104). */
+  look(): void {
+    if (this.state === 'held' && this.isOver) this.expired();
+  }
+
+  /** The time until the deadline, or 0 once the tenure has ended. */
+  get remainingMs(): number {
+    this.look();
+    return this.state === 'held' ? this.deadline - this.engine.clock.now() : 0;
+  }
+
+  /**
+   * Sends one renewal and acts on its result. A failure does not end the tenure, the deadline does, unless the broker
+   * answers that it is gone (L-97). Without a ttl it uses that of the renewal before it, which may still be in flight.
+   */
+  async renew(ttlMs: number | undefined, signal: AbortSignal): Promise<void> {
+    const before = this.#turn;
+    const turn = new Deferred<void>();
+    this.#turn = turn.promise;
+    try {
+      await orAbort(before, signal);
+      await this.#renew(ttlMs ?? this.#ttlMs, signal);
+    } finally {
+      before.then(() => turn.resolve());
+    }
+  }
+
+  async #renew(ttlMs: number, signal: AbortSignal): Promise<void> {
+    const { engine } = this;
+    signal.throwIfAborted();
+    const sent = engine.clock.now();
+    const before = this.deadline;
+    this.#expireAt(Math.min(before, expiry(sent, ttlMs))); // a shorter ttl counts as soon as it is sent
+    try {
+      const grant = await this.send(ttlMs, signal);
+      if (this.isOver) return; // a late answer changes nothing
+      this.renewed(sent, ttlMs);
+      this.granted?.(grant);
+    } catch (error) {
+      this.failed(error);
+      if (!this.isOver) {
+        if (error instanceof FitzError && error.outcome === 'rejected') this.#expireAt(before); // the broker has not changed it
+        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
+      }
+      throw error;
+    }
+  }
+
+  protected get isOver(): boolean {
+    return this.state !== 'held' || this.engine.clock.now() >= this.deadline;
+  }
+
+  /** Sets the final state and stops the timers. The caller then aborts `life`. False: the tenure had ended. */
+  protected stop(lost: Lost | undefined): boolean {
+    if (this.state !== 'held') return false;
+    this.state = lost === undefined ? 'released' : 'lost';
+    this.lost = lost;
+    this.#stopExpiry();
+    this.#stopRenewal();
+    return true;
+  }
+
+  /**
+   * Releases what has expired here. The broker may count it as held for long: a renewal whose answer did not come has
+   * moved its deadline. The margin is the program's, to end its work before others begin.
+   */
+  protected afterMargin(release: () => Promise<unknown>): void {
+    this.engine.later(marginMs(this.#ttlMs), () => void release().catch(() => {}));
+  }
+}

@@ -1,0 +1,106 @@
+// Attempts to hold a key, each until its RELEASE is answered (K-39).
+
+import { onAbort, underBoth } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { codeOf, failure, isTransient, isUnsent, isUnsupported } from '../base/failures.js';
+import type { Engine } from '../core/engine.js';
+import type { Service } from '../core/service.js';
+import { waitOf } from '../core/session.js';
+import { retryBackoff } from '../gen/defaults.js';
+import { kvRelease } from '../gen/kv.js';
+
+/** A key with the random ID under which this client holds it, or may hold it. */
+export interface Claim {
+  readonly route: string;
+  readonly key: Uint8Array;
+  readonly holder: string;
+}
+
+/** A claim that was granted and has a handle. */
+interface Granted {
+  look(): void;
+  renewNow(): void;
+  release(): Promise<void>;
+}
+
+/** Reports whether a request that is safe to resend may succeed the next time. */
+export function isResendable(error: unknown): boolean {
+  return isUnsent(error) || (isTransient(error) && !isUnsupported(error) && codeOf(error) !== 'protocol.violation');
+}
+
+/** The held keys of one client. */
+export class Claims implements Service {
+  static readonly id = 'claims';
+
+  readonly held: Set<Granted> = new Set();
+  /** Aborts when the client closes, while its session can still carry CANCEL and RELEASE. */
+  readonly closing: AbortController = new AbortController();
+  /** Those that were sent and have no handle yet. */
+  readonly asked: Set<Claim> = new Set();
+  readonly #engine: Engine;
+  readonly #releases: Set<Promise<unknown>> = new Set(); // they never reject
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    const stopLooking = engine.platform.page?.onAwake(() => {
+      for (const key of this.held) key.look();
+    });
+    if (stopLooking !== undefined) onAbort(engine.life, stopLooking);
+  }
+
+  opened(): void {
+    for (const key of this.held) key.renewNow();
+  }
+
+  /** Releases a claim in the background, if it was sent and will get no handle. */
+  abandon(claim: Claim): void {
+    if (this.asked.delete(claim)) void this.release(claim);
+  }
+
+  /** Sends RELEASE. False: the broker has answered that the key was lost. The result need not be awaited. */
+  release(claim: Claim): Promise<boolean> {
+    const engine = this.#engine;
+    const late = new AbortController();
+    const stopTimer = engine.clock.setTimer(engine.limits.requestTimeoutMs, () => {
+      late.abort(failure('request.timeout', 'the release was not confirmed in time'));
+    });
+    const released = underBoth(engine.life, late.signal, (either) => this.#release(claim, either));
+    const forget = (): void => {
+      stopTimer();
+      this.#releases.delete(over);
+    };
+    const over: Promise<void> = released.then(forget, forget);
+    this.#releases.add(over);
+    return released;
+  }
+
+  /** Uses any session that lives, because a client that drains or closes has none for new calls. */
+  async #release(claim: Claim, signal: AbortSignal): Promise<boolean> {
+    const engine = this.#engine;
+    const request = { ...claim, wait: waitOf(engine) };
+    let doubtful = false; // an earlier attempt may have deleted the key
+    for (let attempt = 0; ; ) {
+      signal.throwIfAborted();
+      const session = engine.live;
+      if (session === undefined) {
+        await engine.changed(signal);
+        continue;
+      }
+      try {
+        return (await session.exchange(kvRelease, request, signal, { priority: true })).released || doubtful;
+      } catch (error) {
+        if (!isResendable(error)) throw error;
+        doubtful ||= error instanceof FitzError && error.outcome === 'unknown';
+      }
+      if (session.over === undefined) await engine.pause(engine.delay(retryBackoff, attempt++), signal);
+    }
+  }
+
+  /** Cancels the holds that wait, releases every key, and waits for all releases. */
+  close(reason: FitzError): Promise<unknown> {
+    this.closing.abort(reason);
+    for (const claim of this.asked) this.abandon(claim);
+    for (const key of this.held) key.release().catch(() => {}); // the key expires instead
+    return Promise.all(this.#releases);
+  }
+}

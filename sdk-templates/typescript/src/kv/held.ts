@@ -1,0 +1,144 @@
+import { orAbort } from '../base/clock.js';
+import type { FitzError } from '../base/error.js';
+import { changed, codeOf, failure, ownRefusal, textOf } from '../base/failures.js';
+import type { Engine } from '../core/engine.js';
+import type { CallOptions } from '../core/options.js';
+import { Tenure } from '../core/tenure.js';
+import { signalOf } from '../core/unknown.js';
+import { kvExtend, kvHold, kvRelease } from '../gen/kv.js';
+import type { LeaseState } from '../gen/names.js';
+import { type Claim, Claims } from './claims.js';
+
+/** The reason of every signal whose key was released. */
+const released: DOMException = /* @__PURE__ */ new DOMException('the key was released', 'AbortError');
+
+/** Makes the error of a key that is lost. */
+export function holdLost({ route }: Claim, why: string, cause?: unknown): FitzError {
+  const text = cause === undefined ? why : `${why}: ${textOf(cause)}`;
+  return changed(ownRefusal('kv.hold_lost', text, cause), { operation: kvHold.name, route });
+}
+
+/** A held key without its handle. Unlike a lease it outlasts its session (K-39). */
+export class Holding extends Tenure<FitzError, unknown> {
+  readonly claim: Claim;
+  readonly #claims: Claims;
+  #lastFailure: unknown; // of an extension, since the last success
+  #released: Promise<boolean> | undefined;
+
+  constructor(engine: Engine, claim: Claim, ttlMs: number, sent: number) {
+    super(engine, true);
+    this.claim = claim;
+    this.#claims = engine.service(Claims);
+    this.#claims.asked.delete(claim);
+    this.#claims.held.add(this);
+    this.renewed(sent, ttlMs);
+  }
+
+  protected override async send(_ttlMs: number, signal: AbortSignal): Promise<unknown> {
+    const session = this.engine.live;
+    if (session === undefined) throw failure('conn.lost', 'no session', undefined, 'rejected');
+    return await session.exchange(kvExtend, this.claim, signal);
+  }
+
+  protected override granted(): void {
+    this.#lastFailure = undefined;
+  }
+
+  protected override failed(error: unknown): void {
+    this.#lastFailure = error;
+    if (codeOf(error) === 'kv.hold_lost' || codeOf(error) === 'kv.unauthorized') {
+      this.#end(holdLost(this.claim, 'the broker has rejected an extension', error));
+    }
+  }
+
+  protected override expired(): void {
+    this.#end(holdLost(this.claim, 'no extension was confirmed before the deadline', this.#lastFailure));
+    this.afterMargin(() => this.#claims.release(this.claim));
+  }
+
+  #end(lost?: FitzError): boolean {
+    if (!this.stop(lost)) return false;
+    this.#claims.held.delete(this);
+    this.life.abort(lost ?? released);
+    return true;
+  }
+
+  /** Ends the hold at once, and waits for the broker. Every call has the result of the one RELEASE. */
+  async release(): Promise<void> {
+    this.look();
+    if (this.#end()) this.#released = this.#claims.release(this.claim);
+    if (this.lost !== undefined) throw this.lost;
+    if ((await this.#released) === false) throw holdLost(this.claim, 'the key had expired or was written by another');
+  }
+}
+
+/**
+ * A key that this client holds. It comes only from `hold`, and extends itself until it is released or lost, also over
+ * reconnects and restarts of the broker. Its members look at the clock before they answer. Disposing releases it, and
+ * ignores a failure: the key then expires after its ttl.
+ */
+export class HeldKey implements AsyncDisposable {
+  /**
+   * The key's version, which is the fencing token: every later holder has a higher one, also after a restart. A commit
+   * with a `check` of this version succeeds only while the key is held.
+   */
+  readonly version: bigint;
+  readonly #holding: Holding;
+
+  /** @internal */
+  constructor(holding: Holding, version: bigint) {
+    this.#holding = holding;
+    this.version = version;
+  }
+
+  /** The keyspace. */
+  get route(): string {
+    return this.#holding.claim.route;
+  }
+
+  /** A copy of the key. */
+  get key(): Uint8Array {
+    return this.#holding.claim.key.slice();
+  }
+
+  /** Whether the key is held, released or lost. */
+  get state(): LeaseState {
+    this.#holding.look();
+    return this.#holding.state;
+  }
+
+  /** Time until the key is lost unless it is extended. */
+  get remainingMs(): number {
+    return this.#holding.remainingMs;
+  }
+
+  /**
+   * Aborts when the hold ends: with the error `kv.hold_lost` as its reason, or with an AbortError when the key was
+   * released or the client closed. That is before the broker can let the key expire, and never waits for the network.
+   */
+  get signal(): AbortSignal {
+    this.#holding.look();
+    return this.#holding.life.signal;
+  }
+
+  /** The error `kv.hold_lost`, which says how the key was lost. It is undefined when the key was not lost. */
+  get lost(): FitzError | undefined {
+    this.#holding.look();
+    return this.#holding.lost;
+  }
+
+  /**
+   * Deletes the key. The hold has ended here at once, and the promise waits for the broker, at most for the request
+   * timeout; when the signal aborts first, the release continues. It can be called again, and rejects with
+   * `kv.hold_lost` if the key was lost.
+   */
+  release(options: CallOptions = {}): Promise<void> {
+    const { engine } = this.#holding;
+    const signal = signalOf(options, engine);
+    return engine.operation(kvRelease, this.route, () => orAbort(this.#holding.release(), signal));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release().catch(() => {});
+  }
+}

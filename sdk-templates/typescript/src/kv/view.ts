@@ -1,0 +1,62 @@
+import { failure } from '../base/failures.js';
+import { obsViewItemsMax } from '../gen/bounds.js';
+import type { Attachment } from '../transfer/attachment.js';
+import { compare, type KvPair } from './transaction.js';
+
+/** A key that has another value than before, or none any more. */
+export interface KvChange {
+  readonly key: Uint8Array;
+  /** Empty when the key is deleted. */
+  readonly value: Uint8Array;
+  readonly deleted: boolean;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
+}
+
+export function checkViewSize(keys: number): void {
+  if (keys > obsViewItemsMax) throw failure('obs.view_too_large', 'the prefix has too many keys');
+}
+
+/** Returns a string with one character for each byte, by which a Map finds a key. */
+function nameOf(key: Uint8Array): string {
+  return Reflect.apply(String.fromCharCode, undefined, key);
+}
+
+function differs(a: KvPair, b: KvPair): boolean {
+  return a.attachment?.id !== b.attachment?.id || compare(a.value, b.value) !== 0;
+}
+
+/** Copies a pair, which may be a small part of a large reply. */
+function copy(pair: KvPair): KvPair {
+  return { ...pair, key: pair.key.slice(), value: pair.value.slice() };
+}
+
+/** The keys of a watched prefix. The differences that it returns are in key order, and share no memory with it. */
+export class View {
+  readonly #pairs: Map<string, KvPair> = new Map();
+
+  /** Sets some keys and removes others. The cost does not depend on the size of the view. */
+  apply(pairs: readonly KvPair[], removed: readonly Uint8Array[]): KvChange[] {
+    const changes: KvChange[] = [];
+    for (const key of removed) {
+      if (this.#pairs.delete(nameOf(key))) changes.push({ key: key.slice(), value: new Uint8Array(), deleted: true });
+    }
+    for (const pair of pairs) {
+      const name = nameOf(pair.key);
+      const old = this.#pairs.get(name);
+      if (old !== undefined && !differs(old, pair)) continue;
+      this.#pairs.set(name, copy(pair));
+      changes.push({ ...copy(pair), deleted: false });
+    }
+    checkViewSize(this.#pairs.size);
+    return changes.sort((a, b) => compare(a.key, b.key));
+  }
+
+  /** Makes the view equal to a scan. */
+  replace(pairs: readonly KvPair[]): KvChange[] {
+    const present = new Set(pairs.map(({ key }) => nameOf(key)));
+    const removed: Uint8Array[] = [];
+    for (const [name, { key }] of this.#pairs) if (!present.has(name)) removed.push(key);
+    return this.apply(pairs, removed);
+  }
+}

@@ -1,0 +1,60 @@
+// A stream consumer: the broker feeds a queue, and a queue consumer runs the jobs (S-95).
+
+import { isUnsupported } from '../base/failures.js';
+import type { Engine } from '../core/engine.js';
+import { checked } from '../core/method.js';
+import { persist } from '../core/requests.js';
+import { checkOptions } from '../core/unknown.js';
+import type { StreamCreateConsumerOptions, StreamMethods } from '../gen/stream_methods.js';
+import { prepareConsumer } from '../queue/consume.js';
+import type { QueueConsumer } from '../queue/consumer.js';
+import type { QueueHandler } from '../queue/job.js';
+import { queueReceive } from '../queue/receive.js';
+
+export type { QueueConsumer, QueueHandler };
+
+/** Options of a stream's `consume`. The signal gives up the start, and means nothing once that has succeeded. */
+export interface StreamConsumeOptions extends StreamCreateConsumerOptions {
+  /** Handlers that run at a time, up to queue_batch_max. The default is 1. Further jobs wait in the broker. */
+  readonly concurrency?: number | undefined;
+  /** How long a job is reserved, in whole seconds. It is renewed while the handler runs. The default is 30 s. */
+  readonly reservationMs?: number | undefined;
+  /** The time limit of a handler, in whole milliseconds. The default, which zero also selects, is no limit. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export async function consume(
+  engine: Engine,
+  streams: StreamMethods,
+  selector: string,
+  queue: string,
+  handler: QueueHandler,
+  options: StreamConsumeOptions,
+): Promise<QueueConsumer> {
+  checkOptions(
+    options,
+    [
+      'order',
+      'start',
+      'since',
+      'types',
+      'exceptTypes',
+      'typePrefix',
+      'window',
+      'concurrency',
+      'reservationMs',
+      'timeoutMs',
+      'signal',
+    ],
+    engine,
+  );
+  const { order, start, since, types, exceptTypes, typePrefix, window } = options;
+  const { concurrency, reservationMs, timeoutMs, signal } = options;
+  const settings = { concurrency, reservationMs, timeoutMs, attachments: true };
+  const begin = checked('queue.receive', queue, () => prepareConsumer(engine, queue, handler, settings));
+  const definition = { order, start, since, types, exceptTypes, typePrefix, window, signal };
+  const create = () => streams.createConsumer(queue, selector, definition);
+  const until = engine.clock.now() + engine.limits.requestTimeoutMs;
+  await persist(engine, signal, create, (error) => isUnsupported(error) || engine.clock.now() >= until);
+  return await engine.operation(queueReceive, queue, () => begin(signal));
+}

@@ -1,0 +1,139 @@
+// Held keys under a clock that the test moves.
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { kv } from '@fitzwire/client/kv';
+import { requestTimeoutMs } from '../src/gen/defaults.js';
+import { kvExtend, kvHold, kvRelease } from '../src/gen/kv.js';
+import { Capability, cancel } from '../src/gen/session.js';
+import { world } from './scripted.js';
+
+const route = 'kv://shop/locks/leaders';
+const lost = { code: 'kv.hold_lost' };
+
+/** A broker that grants, extends and releases every key at once. */
+async function locks(t: TestContext) {
+  const made = await world(t, {}, Capability.kvControl);
+  const released: string[] = [];
+  made.on(kvHold, () => ({ version: 7n }));
+  made.on(kvExtend, () => ({}));
+  made.on(kvRelease, ({ holder }) => ({ released: released.push(holder) > 0 }));
+  const hold = (options = {}) => kv(made.client).hold(route, 'key', 'value', 30_000, options);
+  return { ...made, released, hold };
+}
+
+test('a key that is granted at once needs no extension, and disposing releases it once', async (t) => {
+  const { hold, sent } = await locks(t);
+  const held = await hold();
+  assert.deepEqual([held.route, Buffer.from(held.key).toString(), held.version], [route, 'key', 7n]);
+  assert.equal(held.remainingMs, 27_000);
+  await held[Symbol.asyncDispose]();
+  await held.release();
+  assert.deepEqual(sent, ['kv.hold', 'kv.release']);
+  assert.deepEqual([held.state, held.signal.reason.name, held.lost], ['released', 'AbortError', undefined]);
+});
+
+test('a parked grant is confirmed, and one that has ended is asked for under a new holder', async (t) => {
+  const { hold, on, sent, clock } = await locks(t);
+  const holders: string[] = [];
+  on(kvHold, ({ holder }, later) => {
+    if (holders.push(holder) > 1) return { version: 9n };
+    later.park();
+    clock.setTimer(100, () => later.reply({ version: 8n }));
+    return undefined;
+  });
+  on(kvExtend, () => 'kv.hold_lost');
+  const held = await clock.until(hold());
+  assert.equal(held.version, 9n);
+  assert.deepEqual(sent, ['kv.hold', 'kv.extend', 'kv.release', 'kv.hold']);
+  assert.equal(new Set(holders).size, 2);
+});
+
+test('a hold is resent under one holder until its wait is over', async (t) => {
+  const { hold, on, clock, released } = await locks(t);
+  const [waits, holders] = [[] as number[], new Set<string>()];
+  on(kvHold, ({ wait, holder }, later) => {
+    waits.push(wait);
+    holders.add(holder);
+    clock.setTimer(wait, () => later.reply('kv.key_exists'));
+    return undefined;
+  });
+  await assert.rejects(clock.until(hold({ waitMs: 70_000 })), { code: 'kv.key_exists' });
+  await clock.pass(0);
+  assert.deepEqual(waits, [30_000, 30_000, 10_000]);
+  assert.deepEqual(released, [...holders]);
+});
+
+test('a drain does not wait for a parked hold, but cancels and releases it', async (t) => {
+  const { hold, on, clock, client, types } = await locks(t);
+  on(kvHold, (_, later) => void later.park());
+  const failed = assert.rejects(hold(), { code: 'conn.closed' });
+  await clock.pass(1);
+  await client.drain();
+  await failed;
+  const last = types.filter((type) => type === cancel.type || type === kvRelease.type);
+  assert.deepEqual(last, [cancel.type, kvRelease.type]);
+});
+
+test('a new session extends at once', async (t) => {
+  const { hold, broker, clock, sent } = await locks(t);
+  const held = await hold();
+  broker.cut();
+  await clock.pass(1000);
+  assert.deepEqual(sent, ['kv.hold', 'kv.extend']);
+  assert(held.remainingMs > 26_000);
+});
+
+test('the deadline loses a key and names the last failure, and the release waits for the margin', async (t) => {
+  const { hold, on, clock, released } = await locks(t);
+  on(kvExtend, () => 'kv.busy');
+  const held = await hold();
+  await clock.pass(26_999);
+  assert.equal(held.state, 'held');
+  await clock.pass(1);
+  assert.match(held.signal.reason.message, /kv\.hold_lost \(1017\).*deadline.*kv\.busy/);
+  await assert.rejects(held.release(), lost);
+  await clock.pass(2999);
+  assert.equal(released.length, 0);
+  await clock.pass(1);
+  assert.equal(released.length, 1);
+});
+
+test('an extension that is not permitted loses the key', async (t) => {
+  const { hold, on, clock } = await locks(t);
+  on(kvExtend, () => 'kv.unauthorized');
+  const held = await hold();
+  await clock.pass(11_001);
+  assert.equal(held.lost?.code, lost.code);
+});
+
+test('a release reports a lost key, unless an earlier attempt may have deleted it', async (t) => {
+  const { hold, on, broker, clock } = await locks(t);
+  const [first, second, third] = [await hold(), await hold(), await hold()];
+  on(kvRelease, () => ({ released: false }));
+  await assert.rejects(first.release(), lost);
+  on(kvRelease, () => {
+    on(kvRelease, () => ({ released: false }));
+    broker.cut();
+    return undefined;
+  });
+  await clock.until(second.release());
+  on(kvRelease, () => 'kv.busy');
+  const began = clock.now();
+  await assert.rejects(clock.until(third.release()), { code: 'request.timeout' });
+  assert.equal(clock.now() - began, requestTimeoutMs);
+});
+
+test('invalid arguments of a hold send nothing', async (t) => {
+  const { client, sent } = await locks(t);
+  const keys = kv(client);
+  for (const [holding, message] of [
+    [() => keys.hold(route, 'k', '', Number.NaN), /ttlMs/],
+    [() => keys.hold(route, 'k', '', '5000' as never), /ttlMs/],
+    [() => keys.hold(route, 'k', '', 5000, { waitMs: -1 }), /waitMs/],
+    [() => keys.hold(route, 'k', new Uint8Array(65_500), 5000), /record_value_max/],
+    [() => keys.hold('kv://shop/*/a', 'k', '', 5000), /kv\.hold/],
+  ] as const) {
+    await assert.rejects(holding(), { code: 'config.invalid', message });
+  }
+  assert.deepEqual(sent, []);
+});
