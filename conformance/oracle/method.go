@@ -20,7 +20,7 @@ type method struct {
 	takes          *layout  // the struct that stands for the whole request; may be nil
 	returns        string
 	paged          paging
-	parks          bool // it is a long poll
+	parks          bool // it is a long poll; a write that waits for another writer is in flight until its PARKED
 }
 
 // paging names the fields of a listing. All are empty for any other operation.
@@ -53,7 +53,8 @@ func methodOf(name string, keys, op node, request, reply *message) method {
 	paged := func(key string) string { return op.get("paged", key).str() }
 	return method{
 		name: d.name + "." + name, request: request, reply: reply,
-		errors: op.get("errors").texts(), needs: op.get("needs").str(), parks: op.get("parks").yes(),
+		errors: op.get("errors").texts(), needs: op.get("needs").str(),
+		parks:       op.get("parks").yes() && !op.get("waits_for_writer").yes(),
 		resultNeeds: keys.get("needs").str(), omits: keys.get("omits").texts(),
 		takes: d.structs[keys.get("takes").str()], returns: keys.get("returns").str(),
 		paged: paging{paged("by"), paged("size"), paged("items"), paged("next"), paged("more")},
