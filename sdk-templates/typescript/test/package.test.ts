@@ -90,10 +90,10 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
 
-  await t.test('the browser bundle imports nothing of Node and has at most 33.5 KiB compressed', (t) => {
+  await t.test('the browser bundle imports nothing of Node and has at most 34 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);
-    assert(bytes <= 33.5 * 1024);
+    assert(bytes <= 34 * 1024);
   });
 
   await t.test('only a bundle that imports notices has their code', () => {

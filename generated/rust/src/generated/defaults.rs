@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.3.0";
-pub const SPEC_FINGERPRINT: u64 = 0x7b9f9a916784929a;
+pub const SPEC_FINGERPRINT: u64 = 0x96bac80a74787300;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

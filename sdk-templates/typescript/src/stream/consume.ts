@@ -1,10 +1,12 @@
 // A stream consumer: the broker feeds a queue, and a queue consumer runs the jobs (S-95).
 
 import { isUnsupported } from '../base/failures.js';
+import { parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
-import { checked } from '../core/method.js';
+import { checked, encodeRoute } from '../core/method.js';
 import { persist } from '../core/requests.js';
 import { checkOptions } from '../core/unknown.js';
+import { queueRoutes } from '../gen/routes.js';
 import type { StreamCreateConsumerOptions, StreamMethods } from '../gen/stream_methods.js';
 import { prepareConsumer } from '../queue/consume.js';
 import type { QueueConsumer } from '../queue/consumer.js';
@@ -51,7 +53,7 @@ export async function consume(
   const { order, start, since, types, exceptTypes, typePrefix, window } = options;
   const { concurrency, reservationMs, timeoutMs, signal } = options;
   const settings = { concurrency, reservationMs, timeoutMs, attachments: true };
-  const begin = checked('queue.receive', queue, () => prepareConsumer(engine, queue, handler, settings));
+  const begin = checked('queue.receive', queue, () => prepareConsumer(engine, encodeRoute(parseRoute, queueRoutes, queue), handler, settings));
   const definition = { order, start, since, types, exceptTypes, typePrefix, window, signal };
   const create = () => streams.createConsumer(queue, selector, definition);
   const until = engine.clock.now() + engine.limits.requestTimeoutMs;
