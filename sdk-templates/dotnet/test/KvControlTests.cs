@@ -142,6 +142,20 @@ public sealed class KvControlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ADrainWaitsForAnIncrement()
+    {
+        _peer.On(KvIncrement, _ => new() { Value = 1 });
+        _peer.Hold = KvIncrement.Type;
+        Task<long> sum = _client.Kv.IncrementAsync(Route, "n", 1);
+        await _peer.Holding.Task;
+        Task drained = _client.DrainAsync();
+        await _time.PassAsync(FromSeconds(1));
+        await _peer.ReleaseAsync();
+        await drained.WaitAsync(Schedules.Patience);
+        Assert.Equal(1, await sum);
+    }
+
+    [Fact]
     public async Task ChangesCannotGrowAViewBeyondItsLimit()
     {
         const int Page = 4000;

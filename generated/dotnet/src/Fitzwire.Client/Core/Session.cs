@@ -370,8 +370,13 @@ internal sealed class Session
             call.Overflow is null ? Failures.Of(ErrorCodes.RequestTimeout, "no reply in time") : SendQueue.Overload());
     }
 
-    /// <summary>Whether a request waits in the broker for messages or records.</summary>
-    private static bool Polls(Call call) => call.Request is { Operation.WaitsForData: true, Wait.Ticks: > 0 };
+    /// <summary>Whether a request waits in the broker for data, or as the long poll of a generated method.</summary>
+    private static bool Polls(Call call) =>
+        call.Request is { Operation: { WaitsForData: true } or { Parks: true }, Wait.Ticks: > 0 };
+
+    /// <summary>Whether a request is a write that a drain waits for although it is not in flight.</summary>
+    private static bool IsWaitingWrite(Call call) =>
+        call.Parked || (call.Request.Operation.WaitsForWriter && Polls(call));
 
     private static bool IsCancellable(Call call) =>
         call.Request.Queued is not null
@@ -527,7 +532,7 @@ internal sealed class Session
         if (!call.Request.HidesReply) Engine.Services.OfReply(type)?.Received(this, type, value);
         call.Request.Arrived?.Invoke(value, call.Late);
         call.Answer?.TrySetResult(value);
-        if (call.Parked) Settle();
+        if (IsWaitingWrite(call)) Settle();
     }
 
     /// <summary>
@@ -548,7 +553,7 @@ internal sealed class Session
             if (service.IsBusy(this)) return;
         }
         IEnumerable<Call> awaited = _pending.Values.Where(call => !call.Late);
-        if (awaited.Any(call => call.Parked)) return;
+        if (awaited.Any(IsWaitingWrite)) return;
         if (awaited.Any(call => call.InFlight && call.Request.Operation.DelaysDrain)) return;
         _quiet.SetResult();
         _quiet = null;

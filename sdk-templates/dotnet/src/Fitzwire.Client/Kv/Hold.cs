@@ -62,9 +62,10 @@ internal sealed class Holds(Engine engine) : Service
                     ? SendAsync(last)
                     : Writing.RetryAsync(engine, Operations.KvRelease, request, repeatable: true, SendAsync, default));
             }
-            catch (FitzException error) when (inDoubt)
+            catch (FitzException error)
             {
-                throw error.Unknown();
+                engine.Event(new(FitzTelemetry.LeaseReleaseFailedEvent, claim.Route, Error: error));
+                throw inDoubt ? error.Unknown() : error;
             }
         }
 
@@ -91,7 +92,7 @@ internal sealed class Holds(Engine engine) : Service
     }
 }
 
-/// <summary>A held key without its handle. It belongs to no session (K-39).</summary>
+/// <summary>A held key without its handle. It belongs to no session (K-39), and has the events of a lease.</summary>
 internal sealed class Hold : Tenure<FitzException>
 {
     private readonly Holds _holds;
@@ -124,7 +125,9 @@ internal sealed class Hold : Tenure<FitzException>
         {
             await Claim.ExtendAsync(session, Life);
             _failure = null;
-            if (!IsOver) Renewed(sent, Ttl); // a late answer changes nothing
+            if (IsOver) return; // a late answer changes nothing
+            Renewed(sent, Ttl);
+            Engine.Event(new(FitzTelemetry.LeaseRenewedEvent, Claim.Route));
         }
         catch (FitzException error) when (error.Code is ErrorCodes.KvHoldLost or ErrorCodes.KvUnauthorized)
         {
@@ -133,7 +136,9 @@ internal sealed class Hold : Tenure<FitzException>
         catch (FitzException error)
         {
             _failure = error;
-            if (!IsOver) RetryRenewal();
+            if (IsOver) return;
+            RetryRenewal();
+            Engine.Event(new(FitzTelemetry.LeaseRenewFailedEvent, Claim.Route, Error: error));
         }
         catch (OperationCanceledException) // the hold has ended
         {
@@ -150,7 +155,9 @@ internal sealed class Hold : Tenure<FitzException>
     protected override bool End(FitzException? lost)
     {
         _holds.Held.Remove(this);
-        return base.End(lost);
+        if (!base.End(lost)) return false;
+        if (lost is not null) Engine.Event(new(FitzTelemetry.LeaseLostEvent, Claim.Route, Error: lost));
+        return true;
     }
 
     /// <summary>Releases the key once, and throws if it was lost.</summary>
