@@ -84,6 +84,7 @@ IEnumerable<string> ProblemsOf(SyntaxTree file)
     foreach (SyntaxNode node in file.GetRoot().DescendantNodes())
     {
         if (node is not (SimpleNameSyntax or ImplicitObjectCreationExpressionSyntax)) continue;
+        if (node.Parent is NameEqualsSyntax { Parent: UsingDirectiveSyntax }) continue; // it declares an alias
         SymbolInfo found = model.GetSymbolInfo(node);
         if (found.Symbol is null && found.CandidateSymbols.IsEmpty && $"{node}" is not ("nameof" or "notnull"))
         {

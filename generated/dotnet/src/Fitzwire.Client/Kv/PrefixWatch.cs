@@ -15,7 +15,7 @@ internal sealed class PrefixWatch(
     public async IAsyncEnumerable<IReadOnlyList<KvChange>> RunAsync()
     {
         bool first = true;
-        while (await PersistAsync(PollAsync).ConfigureAwait(Loop.IsCurrent) is { } changes)
+        while (await engine.PersistAsync(PollAsync, cancellationToken).ConfigureAwait(Loop.IsCurrent) is { } changes)
         {
             if (first || changes.Length > 0) yield return changes;
             first = false;
@@ -25,23 +25,12 @@ internal sealed class PrefixWatch(
         await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
         do
         {
-            KvChange[] changes = await PersistAsync(RescanAsync).ConfigureAwait(Loop.IsCurrent);
+            KvChange[] changes =
+                await engine.PersistAsync(RescanAsync, cancellationToken).ConfigureAwait(Loop.IsCurrent);
             if (first || changes.Length > 0) yield return changes;
             first = false;
         }
         while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
-    }
-
-    private async Task<T> PersistAsync<T>(Func<Task<T>> read)
-    {
-        try
-        {
-            return await engine.PersistAsync(read, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        }
-        catch (ConnectionClosedException error)
-        {
-            throw Failures.SubscriptionLost(route, SubscriptionLostReason.ClientClosed, 0, error);
-        }
     }
 
     /// <summary>
@@ -50,9 +39,17 @@ internal sealed class PrefixWatch(
     /// </summary>
     private async Task<KvChange[]?> PollAsync()
     {
-        KvChangesReply? reply = await engine
-            .OperationAsync(Operations.KvChanges, route, () => engine.InSessionAsync(AskAsync, cancellationToken))
-            .ConfigureAwait(Loop.IsCurrent);
+        KvChangesReply? reply;
+        try
+        {
+            reply = await engine
+                .OperationAsync(Operations.KvChanges, route, () => engine.InSessionAsync(AskAsync, cancellationToken))
+                .ConfigureAwait(Loop.IsCurrent);
+        }
+        catch (ConnectionClosedException error) // it ends as a watch that waits for a notification does
+        {
+            throw Failures.SubscriptionLost(route, SubscriptionLostReason.ClientClosed, 0, error);
+        }
         if (reply is null) return null;
         KvPair[]? pairs =
             reply.Reset || _cursor.Length == 0 ? null : await FetchAsync(reply).ConfigureAwait(Loop.IsCurrent);
