@@ -53,7 +53,9 @@ export async function consume(
   const { order, start, since, types, exceptTypes, typePrefix, window } = options;
   const { concurrency, reservationMs, timeoutMs, signal } = options;
   const settings = { concurrency, reservationMs, timeoutMs, attachments: true };
-  const begin = checked('queue.receive', queue, () => prepareConsumer(engine, encodeRoute(parseRoute, queueRoutes, queue), handler, settings));
+  const begin = checked('queue.receive', queue, () =>
+    prepareConsumer(engine, encodeRoute(parseRoute, queueRoutes, queue), handler, settings),
+  );
   const definition = { order, start, since, types, exceptTypes, typePrefix, window, signal };
   const create = () => streams.createConsumer(queue, selector, definition);
   const until = engine.clock.now() + engine.limits.requestTimeoutMs;
