@@ -91,11 +91,11 @@ test('a follower that is left in any turn of a read leaves nothing pending, and 
 
 test('a watched prefix may have as many keys as its bound, and no more', async (t) => {
   const { client, on } = await world(t);
-  const pairs = Array.from({ length: 1000 }, () => ({ key: empty, value: empty }));
   let left = 0;
+  const pair = () => ({ key: new TextEncoder().encode(String(left--)), value: empty });
   on(kvScan, () => {
-    left -= pairs.length;
-    return { pairs: pairs.slice(0, pairs.length + left), hasMore: left > 0 };
+    const pairs = Array.from({ length: Math.min(left, 1000) }, pair);
+    return { pairs, hasMore: left > 0 };
   });
   left = obsViewItemsMax;
   for await (const changes of kv(client).watchPrefix(keyspace, '')) {

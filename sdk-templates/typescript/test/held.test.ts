@@ -12,7 +12,7 @@ const lost = { code: 'kv.hold_lost' };
 
 /** A broker that grants, extends and releases every key at once. */
 async function locks(t: TestContext) {
-  const made = await world(t, {}, Capability.kvControl);
+  const made = await world(t, { random: () => 0.5 }, Capability.kvControl);
   const released: string[] = [];
   made.on(kvHold, () => ({ version: 7n }));
   made.on(kvExtend, () => ({}));
