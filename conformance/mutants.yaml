@@ -3484,11 +3484,11 @@
   what: stores a header with an empty name
   killed_by: [QUEUE-OPTIONS]
   edits:
-  - file: broker/queue/job.go
+  - file: broker/domain/headers.go
     find: |-
-      h.Key == ""
+      name == ""
     put: |-
-      h.Key == "" && !fault("queue.header-without-name")
+      name == "" && !fault("queue.header-without-name")
 
 - id: queue.expires-late
   side: broker
@@ -4056,6 +4056,46 @@
       p.removed += to - p.next
     put: |-
       if !fault("stream.removed-in-silence") { p.removed += to - p.next }
+
+- id: stream.types-for-nobody
+  side: broker
+  breaks: [S-80]
+  what: leaves the type and headers out of every FETCH reply
+  killed_by: [STREAM-HEADERS]
+  edits:
+  - file: broker/stream/fetch.go
+    find: q.session.Wants(wire.CapStreamControl)
+    put: q.session.Wants(wire.CapStreamControl) && !fault("stream.types-for-nobody")
+
+- id: stream.header-names-unchecked
+  side: broker
+  breaks: [S-81]
+  what: stores a record whose headers repeat a name
+  killed_by: [STREAM-HEADERS]
+  edits:
+  - file: broker/stream/headers.go
+    find: domain.CheckHeaderNames(headers); err != nil
+    put: domain.CheckHeaderNames(headers); err != nil && !fault("stream.header-names-unchecked")
+
+- id: stream.retention-above-the-rule
+  side: broker
+  breaks: [S-82]
+  what: accepts an age limit above the operator's rule
+  killed_by: [STREAM-SET-RETENTION]
+  edits:
+  - file: broker/stream/settings.go
+    find: s.age > rule.Age
+    put: s.age > rule.Age && !fault("stream.retention-above-the-rule")
+
+- id: rpc.headers-for-every-worker
+  side: broker
+  breaks: [P-28]
+  what: sends a call's headers to a worker that has not asked for them
+  killed_by: [RPC-HEADERS]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: w.session.Wants(wire.CapCallHeaders)
+    put: (w.session.Wants(wire.CapCallHeaders) || fault("rpc.headers-for-every-worker"))
 
 - id: stream.deleted-starts-again
   side: broker

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/clock"
-	"github.com/fitzwire/fitz/broker/consumer"
+	feeding "github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue"
@@ -49,7 +49,7 @@ func newBench(b *testing.B) *bench {
 	b.Cleanup(s.Close)
 	env, m := domain.NewEnv(&limits, now, s, slog.Default()), metrics.NewStream(registry)
 	d := stream.New(env, m, nil, "auto")
-	consumers := consumer.New(env, m, d, queue.New(env, metrics.NewQueue(registry), [32]byte{}))
+	consumers := feeding.New(env, m, d, queue.New(env, metrics.NewQueue(registry), [32]byte{}))
 	if err := s.Open(engine, d); err != nil {
 		b.Fatal(err)
 	}

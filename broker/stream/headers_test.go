@@ -215,6 +215,9 @@ func (c client) body(inline []byte, files []wire.StreamFile) (body []byte, large
 	return body, true
 }
 
+// crowdingType is the length of a type that fits an APPEND beside the largest body of log, but no reply.
+const crowdingType = 105
+
 // longLog has a route that leaves room in an APPEND for the largest type beside the largest body.
 var longLog = "r/a/" + strings.Repeat("x", 600)
 
@@ -224,10 +227,14 @@ func TestLargestRecordsKeepTheirTypes(t *testing.T) {
 	c := w.typed()
 	attachment := c.Upload([]byte("attached"))
 	var offset uint64
-	moved := map[bool]int{}
+	ways := map[[2]bool]bool{} // whether FETCH and LAST sent a large body
 	for _, variant := range []string{"plain", "headers", "attachment"} {
-		for size := 1; size <= bounds.StreamDiscriminatorBytesMax; size += 1 + 437*(size/74) {
-			r, room := headed(strings.Repeat("t", size), ""), bounds.StreamRecordBytesMax-len(scheme+longLog)
+		for size := 1; size <= crowdingType+1; size++ {
+			path, size := log, size
+			if size > crowdingType {
+				path, size = longLog, bounds.StreamDiscriminatorBytesMax
+			}
+			r, room := headed(strings.Repeat("t", size), ""), bounds.StreamRecordBytesMax-len(scheme+path)
 			add := wire.StreamAppendRequest{Discriminator: r.Discriminator, HasDiscriminator: true}
 			if variant != "plain" {
 				add.Headers, add.HasHeaders = headersOf("k=v"), true
@@ -238,31 +245,31 @@ func TestLargestRecordsKeepTheirTypes(t *testing.T) {
 				room -= bounds.AttachmentListBytes
 			}
 			add.Body = bytes.Repeat([]byte{byte(size), 1, 2}, room)[:room]
-			a := c.begin(longLog)
+			a := c.begin(path)
 			c.must(a.try(add))
 			c.must(a.commit(true))
 
-			page, last := c.fetch(after("**", offset)), c.last(longLog)
+			page, last := c.fetch(after("**", offset)), c.last(path)
 			equal(t, "replies fit", max(len(domain.Encode(&page.StreamFetchReply)), len(domain.Encode(&last))) <= bounds.ReplyValueMax, true)
 			got, want := page.Records[0], fmt.Sprint(add.Discriminator, add.Headers)
 			equal(t, "fetched", fmt.Sprint(got.Discriminator, got.Headers), want)
 			equal(t, "last", fmt.Sprint(last.Discriminator, last.Headers), want)
 			body, large := c.body(got.Body, page.Files)
-			lastBody, _ := c.body(last.Entry.Body, last.Files)
+			lastBody, lastLarge := c.body(last.Entry.Body, last.Files)
 			equal(t, "bodies are whole", bytes.Equal(body, add.Body) && bytes.Equal(lastBody, add.Body), true)
 			equal(t, "attachment", slices.ContainsFunc(page.Files, func(f wire.StreamFile) bool { return f.ID == attachment.ID }), add.HasFiles)
-			moved[large]++
+			ways[[2]bool{large, lastLarge}] = true
 			offset++
 		}
 	}
-	equal(t, "both ways were taken", moved[true] > 0 && moved[false] > 0, true)
+	equal(t, "ways", fmt.Sprint(ways), "map[[false false]:true [true false]:true [true true]:true]")
 }
 
 // S-83
 func TestTypeThatFitsNoReplyIsMarked(t *testing.T) {
 	w := newWorld(t, nil)
-	long := strings.Repeat("t", bounds.StreamDiscriminatorBytesMax)
-	room := bounds.StreamRecordBytesMax - len(scheme+longLog) - domain.HeaderBytes(headersOf("k=v"))
+	long := strings.Repeat("t", crowdingType)
+	room := bounds.StreamRecordBytesMax - len(scheme+log) - domain.HeaderBytes(headersOf("k=v"))
 	inMetadata, inBody := headed(long, "b", "k=v"), headed(long, strings.Repeat("b", room), "k=v")
 	inMetadata.Metadata = make([]byte, room-1)
 	withoutTransfer := w.connect()
@@ -271,7 +278,7 @@ func TestTypeThatFitsNoReplyIsMarked(t *testing.T) {
 		record wire.StreamNewRecord
 		reader client
 	}{{inMetadata, w.typed()}, {inBody, withoutTransfer}} {
-		a := w.begin(longLog)
+		a := w.begin(log)
 		w.must(a.try(wire.StreamAppendRequest{
 			Body: x.record.Body, Metadata: x.record.Metadata, HasMetadata: true, Discriminator: long, HasDiscriminator: true,
 			Headers: x.record.Headers, HasHeaders: true,
@@ -281,7 +288,7 @@ func TestTypeThatFitsNoReplyIsMarked(t *testing.T) {
 		equal(t, "reply fits", len(domain.Encode(&page.StreamFetchReply)) <= bounds.ReplyValueMax, true)
 		equal(t, "fetched", page.described() == "(too long)[{k v}]"+string(x.record.Body), true)
 		equal(t, "metadata", len(page.Records[0].Metadata), len(x.record.Metadata))
-		equal(t, "last", x.reader.last(longLog).Discriminator, "(too long)")
+		equal(t, "last", x.reader.last(log).Discriminator, "(too long)")
 	}
 }
 

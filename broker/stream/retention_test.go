@@ -68,7 +68,7 @@ func TestRetentionByAge(t *testing.T) {
 	w.write(log, "c")
 	w.Advance(30*time.Minute - time.Millisecond)
 	w.expect(from(log, 0), "a b c @3")
-	equal(t, "listing", w.list(1)[log], adminapi.Stream{Route: scheme + log, Next: 3, Bytes: 3, OldestSeconds: 3599.999})
+	equal(t, "listing", w.list(1)[log], adminapi.Stream{Route: scheme + log, Next: 3, Bytes: 3, OldestSeconds: 3599.999, MaxAgeSeconds: 3600})
 	equal(t, "ttl_seconds", fmt.Sprint(w.info(log).Metadata.TTLSeconds, w.info("s/a/y").Metadata.HasTTLSeconds), "3600 false")
 
 	w.Advance(time.Millisecond)
