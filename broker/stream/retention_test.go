@@ -79,7 +79,7 @@ func TestRetentionByAge(t *testing.T) {
 		equal(t, "kept", w.kept(log), "from 2, 1")
 		w.Advance(time.Second)
 	}
-	equal(t, "listing", w.list(1)[log], adminapi.Stream{Route: scheme + log, First: 2, Next: 3, Bytes: 1, OldestSeconds: 1802})
+	equal(t, "listing", w.list(1)[log], adminapi.Stream{Route: scheme + log, First: 2, Next: 3, Bytes: 1, OldestSeconds: 1802, MaxAgeSeconds: 3600})
 
 	w.Advance(2 * time.Hour)
 	for range 2 {
