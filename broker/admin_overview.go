@@ -42,6 +42,7 @@ func (in *instance) overview() adminapi.Overview {
 	o.Findings = append(o.Findings, differenceFindings(cluster)...)
 	o.Findings = append(o.Findings, failingFindings(in.queue.FailingQueues())...)
 	o.Findings = append(o.Findings, strandedFindings(in.queue.StrandedQueues())...)
+	o.Findings = append(o.Findings, consumerFindings(in.consumer.Troubles())...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity
 	}

@@ -49,8 +49,8 @@ func (in *instance) admin(d *door) http.Handler {
 		Retention: in.stream.Settings,
 		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,
 		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll,
-		Cancel: in.queue.CancelWaiting,
-		Jobs:   in.jobControl(),
+		Cancel: in.queue.CancelWaiting, Consumers: in.consumer.Consumers,
+		Jobs: in.jobControl(),
 	}
 	return in.role.adminHandler(o)
 }

@@ -47,6 +47,27 @@ func (h auditedStream) SetRetention(s peer.Session, call peer.Call, r pattern.Ro
 	h.StreamHandler.SetRetention(s, call, r, req)
 }
 
+func (h auditedStream) UpdateConsumer(
+	s peer.Session, call peer.Call, sel pattern.Selector, req wire.StreamUpdateConsumerRequestView,
+) {
+	record(s, audit.PolicyChange, "stream.update_consumer", string(req.Queue), "selector", sel.Text())
+	h.StreamHandler.UpdateConsumer(s, call, sel, req)
+}
+
+func (h auditedStream) SeekConsumer(
+	s peer.Session, call peer.Call, req wire.StreamSeekConsumerRequestView, beyondBound error,
+) {
+	record(s, audit.PolicyChange, "stream.seek_consumer", string(req.Queue), "settings", givenSettings(req))
+	h.StreamHandler.SeekConsumer(s, call, req, beyondBound)
+}
+
+func (h auditedStream) DeleteConsumer(
+	s peer.Session, call peer.Call, req wire.StreamDeleteConsumerRequestView, beyondBound error,
+) {
+	record(s, audit.Deletion, "stream.delete_consumer", string(req.Queue))
+	h.StreamHandler.DeleteConsumer(s, call, req, beyondBound)
+}
+
 type auditedSchedule struct{ dispatch.ScheduleHandler }
 
 func (h auditedSchedule) Cancel(s peer.Session, call peer.Call, r pattern.Route, req wire.ScheduleCancelRequestView) {

@@ -520,6 +520,24 @@ paths:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  stream_consumers:
+    path: /v1/streams/consumers
+    doc: "A family's stream consumers with their state and lag. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The queues whose consumers to list; * matches one segment and ** any number."}
+      - {name: after, type: string, example: "queue://acme/a/a", doc: "Lists the queues after this one: the member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
+    answers:
+      - status: 200
+        type: stream_consumers
+        doc: "The items, ordered by queue. Truncated JSON means that the listing is incomplete."
+        example:
+          consumers:
+            - {queue: "queue://acme/jobs/mail", selector: "stream://acme/orders/*", order: stream, window: 10000, state: reading, stopped_seconds: 0, position: 812, unread: 0, unfinished: 3, lag: 3, removed: 0, retention_percent: 0}
+          truncated: false
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
     doc: "A family's schedules with their next and last run times. One listing runs at a time; others wait for it."
@@ -824,6 +842,12 @@ types:
       - {name: streams, type: list<stream>, doc: "The items."}
       - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
       - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
+  stream_consumers:
+    doc: A listing.
+    fields:
+      - {name: consumers, type: list<stream_consumer>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter after of the next page."}
   schedules:
     doc: A listing.
     fields:
@@ -945,6 +969,25 @@ types:
       - {name: route, type: string, doc: "Concrete route."}
       - {name: max_age_seconds, type: seconds, optional: true, doc: "The age at which a record is removed."}
       - {name: max_bytes, type: u64, optional: true, doc: "The size above which the oldest records are removed."}
+  stream_consumer:
+    doc: One consumer, which feeds a queue from streams.
+    fields:
+      - {name: queue, type: string, doc: "The route of its queue."}
+      - {name: selector, type: string, doc: "Its streams."}
+      - {name: order, type: string, values: [stream, none], doc: "Whether the jobs of each stream run one at a time, in order."}
+      - {name: types, type: list<string>, optional: true, doc: "The only types that make a job."}
+      - {name: except_types, type: list<string>, optional: true, doc: "The types that make no job."}
+      - {name: type_prefix, type: string, optional: true, doc: "What a type must start with."}
+      - {name: window, type: u32, doc: "The most unfinished jobs."}
+      - {name: state, type: string, values: [reading, window_full, queue_full, corrupt], doc: "Whether it reads, or why it has stopped."}
+      - {name: reason, type: string, optional: true, doc: "The limit or error at which it has stopped."}
+      - {name: stopped_seconds, type: seconds, doc: "How long a record has waited without any job being made. It is 0 if the window of a paused queue is full, and restarts with the broker."}
+      - {name: position, type: u64, doc: "The first offset of the selector's scope that it has not examined."}
+      - {name: unread, type: u64, doc: "Offsets that it has not examined, including those that will not match."}
+      - {name: unfinished, type: u64, doc: "Unfinished jobs of its queue."}
+      - {name: lag, type: u64, doc: "The sum of unread and unfinished."}
+      - {name: removed, type: u64, doc: "Offsets that retention or deletion removed before it read them."}
+      - {name: retention_percent, type: u32, doc: "The largest part of a stream's age or size limit that unread records take. At 100 they are removed. It is a few seconds old, and a size is estimated."}
   schedule:
     doc: One definition.
     fields:
@@ -1160,7 +1203,7 @@ types:
     doc: Something that needs attention.
     fields:
       - {name: severity, type: string, values: [warning, critical], doc: "critical if requests are being rejected or data is at risk."}
-      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs, stranded_jobs], doc: "What it concerns."}
+      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs, stranded_jobs, unread_records, stopped_consumers], doc: "What it concerns."}
       - {name: message, type: string, doc: "A human-readable description."}
   limit_use:
     doc: The use of one limit.

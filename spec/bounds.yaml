@@ -1438,6 +1438,10 @@ bounds:
     {default: 1000, least: 0, unit: "queues with series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "further queues count only in the totals",
      because: "Clients choose the routes, and every series costs the monitoring system memory."}
+  stream_consumer_metrics_series_max:
+    {default: 1000, least: 0, unit: "consumers with a series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
+     beyond: "each family exports an equal share, the largest lags first",
+     because: "Clients choose the routes, and every series costs the monitoring system memory."}
   admin_page_items_max:
     {default: 1000, unit: "items", scope: "page of an admin listing", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",

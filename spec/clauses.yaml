@@ -639,11 +639,11 @@ clauses:
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
   # stream-consumers.md
-  S-90: {later: the feeder}
-  S-91: {later: the feeder}
-  S-92: {later: the feeder}
-  S-93: {later: the feeder}
-  S-94: {later: the feeder}
+  S-90: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestCreatingAgainChangesNothing}, {test: broker/consumer TestInvalidDefinitionsAreRejected}, {test: broker/consumer TestRepliesWaitForTheFsync}, {test: broker/consumer TestLimitsOfAFamily}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}, {test: broker/cluster TestStreamConsumersWaitForEveryNodeAndOutlastAFailover}]}
+  S-91: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestStartAndSeek}, {test: broker/consumer TestUpdateAndDeleteLeaveTheJobs}, {test: broker/consumer TestChangeDuringAReadDiscardsThePage}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}]}
+  S-92: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestEachRecordMakesOneJobAcrossPowerCuts}, {test: broker/consumer TestOnlySyncedRecordsMakeJobs}, {test: broker/consumer TestOrderOfEachStream}]}
+  S-93: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestHeadersOfAJob}, {test: broker/consumer TestLargestRecordsBecomeJobs}, {test: broker/consumer TestJobSharesTheFilesOfItsRecord}]}
+  S-94: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestWindowCountsUnfinishedJobs}, {test: broker/consumer TestWindowCountsBytes}, {test: broker/consumer TestFullQueueStopsAConsumer}, {test: broker/consumer TestFullDiskStopsAConsumer}, {test: broker/consumer TestCorruptRecordStopsAConsumer}, {test: broker/consumer TestRemovedRecordsAreCounted}]}
   S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: client/CONTROL-OLD-BROKER}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}

@@ -158,6 +158,11 @@ metrics:
     - {name: fitz_stream_retention_backlog, type: gauge, doc: "Resources with records that retention has yet to remove."}
     - {name: fitz_stream_writers_waiting, type: gauge, doc: Appends that wait for an append session to end.}
     - {name: fitz_stream_followers_waiting, type: gauge, doc: FETCH requests that wait for a record.}
+    - {name: fitz_stream_consumers, type: gauge, labels: [state], doc: "Consumers by state reading, window_full, queue_full or corrupt."}
+    - {name: fitz_stream_consumer_lag, type: gauge, labels: [family], doc: "The largest lag of a family's consumers: unread offsets plus unfinished jobs."}
+    - {name: fitz_stream_consumer_route_lag, type: gauge, labels: [family, route], series_max: stream_consumer_metrics_series_max, doc: "The lag of a consumer whose queue queue_metrics selects."}
+    - {name: fitz_stream_consumer_stopped_seconds, type: gauge, labels: [family], doc: "The longest time for which a family's consumer with unread records has made no job. The full window of a paused queue does not count."}
+    - {name: fitz_stream_consumer_retention_ratio, type: gauge, labels: [family], doc: "The largest part of a stream's age or size limit that records take which a consumer has not read. At 1 they are removed."}
     - {name: fitz_stream_consumer_jobs_total, type: counter, doc: "Jobs that consumers have made of records."}
     - {name: fitz_stream_consumer_removed_total, type: counter, doc: "Offsets that retention or deletion removed before a consumer read them."}
   commit:

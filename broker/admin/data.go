@@ -30,6 +30,7 @@ type Data struct {
 	DeadLetters DeadLetterLister
 	Streams     Lister[adminapi.Stream]
 	Retention   Lister[adminapi.RetentionSetting]
+	Consumers   Lister[adminapi.StreamConsumer]
 	Schedules   Lister[adminapi.Schedule]
 	Jobs        JobControl
 
@@ -74,6 +75,8 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathQueueFinished: paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string {
 			return x.ID
 		}),
+		settings.AdminPathStreamConsumers: byRoute("consumers", &route.Queue, o.Consumers,
+			func(x adminapi.StreamConsumer) string { return x.Queue }),
 	}
 }
 

@@ -53,6 +53,7 @@ func (w *world) startLoad() *load {
 		l.run(fmt.Sprint("clerk", i), all, l.book)
 		l.run(fmt.Sprint("holder", i), all, l.contend)
 	}
+	l.startEvents()
 	l.run("archivist", w.running(), l.archive)
 	l.startOrders()
 	return l

@@ -128,6 +128,7 @@ func runFaults(w *world) {
 	w.awaitWhole()
 	l.audit(time.Now().Minute())
 	w.expect("aging", "v")
+	l.auditEvents()
 	l.auditOrders()
 	voters.audit()
 	w.awaitEqualData()

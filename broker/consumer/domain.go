@@ -12,6 +12,10 @@
 //	family.go      the consumers of a family, and whose turn it is
 //	feeding.go     one turn
 //	job.go         the job of a record
+//	retention.go   how near retention is to unread records
+//	stored.go      load, check and salvage
+//	inspect.go     listings and findings for operators
+//	metrics.go     their metrics
 package consumer
 
 import (
@@ -21,6 +25,7 @@ import (
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
 	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -30,6 +35,8 @@ type Domain struct {
 	// Format returns the data format of the cluster, which is an older one until every node is
 	// upgraded. It is nil outside a cluster, and set before the first request.
 	Format func() uint64
+	// QueueMetrics selects the queues whose consumers get a series of their own. It is set with Format.
+	QueueMetrics []pattern.Selector
 
 	metrics *metrics.Stream
 	streams *stream.Domain

@@ -14,7 +14,7 @@ import (
 )
 
 // roundEvery is how often a family looks at its consumers. A round retries those that have stopped,
-// and stores the positions that have moved without a job.
+// surveys retention, and stores the positions that have moved without a job.
 const roundEvery = time.Second
 
 // The writes of jobs that may wait for their fsync: the number of one consumer, and the bytes of a
@@ -32,6 +32,7 @@ type consumer struct {
 	saved    stream.Progress // in its last submitted row
 	epoch    uint64          // changes when a page that is being read has become invalid
 	stop     stop
+	nearness nearness
 	wake     func() // asks for a turn, from any goroutine and under any lock
 
 	queued   bool // in family.ready
@@ -130,7 +131,7 @@ func (f *family) remove(c *consumer) {
 // restart discards the page that a consumer may be reading, and gives it a turn.
 func (f *family) restart(c *consumer) {
 	c.epoch++
-	c.stop = stop{}
+	c.stop, c.nearness = stop{}, nearness{}
 	f.enqueue(c)
 }
 
@@ -182,11 +183,13 @@ func (f *family) Serve(now clock.Instant) {
 	}
 }
 
-// continueRound gives a turn to each consumer of one slice that no stream or queue may wake.
+// continueRound gives a turn to each consumer of one slice that is behind, or whose stored
+// position may be.
 func (f *family) continueRound(now clock.Instant) {
 	next, more := domain.TableSlice(f.consumers, f.roundFrom, func(c *consumer) {
 		f.logRemoved(c)
-		if c.stop.state != wire.StreamConsumerStateReading || c.progress != c.saved || c.feed.SkipsRoutes() {
+		behind := c.queued || c.deferred || c.stop.reason != "" || c.nearness.used() > 0
+		if behind || c.progress != c.saved || c.feed.SkipsRoutes() {
 			c.inRound = true
 			f.enqueue(c)
 		}

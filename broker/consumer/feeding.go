@@ -17,6 +17,9 @@ type turn struct {
 	from    uint64
 	inRound bool
 
+	nearness     nearness
+	surveyBudget int
+
 	jobs     []queue.Job
 	before   []stream.Progress // of each job
 	bytes    int64             // of the jobs
@@ -28,12 +31,16 @@ type turn struct {
 
 // beginTurn reads a page once the lock is released, and then writes it.
 func (f *family) beginTurn(c *consumer) {
-	t := &turn{definition: c.definition, feed: c.feed, epoch: c.epoch, from: c.progress.Next, inRound: c.inRound}
+	t := &turn{
+		definition: c.definition, feed: c.feed, epoch: c.epoch, from: c.progress.Next, inRound: c.inRound,
+		nearness: c.nearness, surveyBudget: f.surveyShare(),
+	}
 	c.inRound, f.reading = false, true
 	f.Then(func() {
 		open := f.Store.Refusal(store.Reading) == ""
 		if open {
 			f.read(t)
+			f.survey(t)
 		}
 		defer t.holds.Release()
 		f.Do(func() {
@@ -115,6 +122,7 @@ func (f *family) write(c *consumer, t *turn) {
 		f.saveProgress(&batch, c)
 		f.Store.Submit(store.Change{Batch: batch, Within: store.Buffered})
 	}
+	c.nearness = t.nearness
 	f.noteStop(c, t.stop, added > 0)
 	if t.more && t.stop.reason == "" {
 		f.enqueue(c)

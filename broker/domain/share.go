@@ -39,7 +39,8 @@ type Share interface {
 	Publish()
 }
 
-// Lock is the lock of a family, for a caller that takes those of several domains in the order schedule, KV, stream, queue, lease.
+// Lock is the lock of a family, for a caller that takes those of several domains in the order schedule or consumer,
+// KV, stream, queue, lease.
 type Lock interface {
 	Lock()
 	// Accepting reports whether the family takes commands now.

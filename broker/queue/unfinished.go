@@ -1,6 +1,9 @@
 package queue
 
-import "github.com/fitzwire/fitz/generated/go/pattern"
+import (
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
 
 // Unfinished counts the jobs of a queue that are neither removed nor dead.
 type Unfinished struct{ Jobs, Bytes int64 }
@@ -37,4 +40,13 @@ func (q *queue) checkRoom() {
 		q.roomWatch = nil
 		w.wake()
 	}
+}
+
+// IsPaused reports whether the policy of a queue pauses it. It takes the queue lock.
+func (d *Domain) IsPaused(number uint32, r pattern.Route) bool {
+	b := d.Mailbox(number)
+	b.Lock()
+	defer b.Unlock()
+	q, known := b.Family.queues.Get(r.Path())
+	return known && q.gate != nil && q.gate.state == wire.QueueGatePaused
 }

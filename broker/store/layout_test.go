@@ -171,6 +171,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeControlLayouts(t, s)
 	writeHoldLayouts(t, s)
 	writeStreamControlLayouts(t, s)
+	writeConsumerLayouts(t, s)
 	writeRevocationLayouts(w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
 	writeFileLayouts(t, w, s.FamilyNumber)

@@ -362,6 +362,33 @@ groups:
             Streams have held more than their rules allow for half an hour, and the disk fills. Look at write stalls, and at /v1/streams?family=N&selector=stream://** for
             the streams that grow.
 
+      - alert: FitzConsumerNearRetention
+        expr: fitz_stream_consumer_retention_ratio >= 0.75
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "A stream consumer of family {{ $labels.family }} at {{ $labels.instance }} is about to miss records"
+          description: >-
+            Records that it has not read take three quarters of their stream's age or size limit, and retention removes them when they reach it.
+            fitz stream consumer ls names the consumer. Start or repair its workers, raise its window, or raise the retention.
+
+      - alert: FitzConsumerMissedRecords
+        expr: increase(fitz_stream_consumer_removed_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A stream consumer at {{ $labels.instance }} has missed records"
+          description: >-
+            Retention or a deletion removed records before they became jobs. The log and fitz stream consumer ls name the consumer.
+
+      - alert: FitzConsumerStopped
+        expr: fitz_stream_consumer_stopped_seconds >= 300
+        labels: {severity: ticket}
+        annotations:
+          summary: "A stream consumer of family {{ $labels.family }} at {{ $labels.instance }} has stopped"
+          description: >-
+            It has made no job for five minutes although records wait: no job of its window finishes, its queue or the disk is full, or a record is corrupt.
+            fitz stream consumer ls shows the reason, and fitz queue info the stream whose first job keeps failing.
+
   # Only the nodes of a cluster export these metrics. Give each cluster a scrape job of its own.
   - name: fitz-cluster
     rules:

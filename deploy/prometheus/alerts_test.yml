@@ -339,3 +339,29 @@ tests:
       - expr: *firing
         eval_time: 35m
         exp_samples: []
+
+  - name: a stream consumer without workers is reported before retention takes its records after an hour
+    interval: 1m
+    input_series:
+      - {series: 'fitz_stream_consumer_stopped_seconds{job="brokers", instance="a", family="1"}', values: 0+60x70}
+      - {series: 'fitz_stream_consumer_retention_ratio{job="brokers", instance="a", family="1"}', values: 0+0.0167x59 1x10}
+      - {series: 'fitz_stream_consumer_removed_total{job="brokers", instance="a"}', values: 0x60 5+5x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="FitzConsumerStopped"}', value: 1}
+      - expr: *firing
+        eval_time: 47m
+        exp_samples:
+          - {labels: '{alertname="FitzConsumerStopped"}', value: 1}
+          - {labels: '{alertname="FitzConsumerNearRetention"}', value: 1}
+      - expr: *firing
+        eval_time: 63m
+        exp_samples:
+          - {labels: '{alertname="FitzConsumerStopped"}', value: 1}
+          - {labels: '{alertname="FitzConsumerNearRetention"}', value: 1}
+          - {labels: '{alertname="FitzConsumerMissedRecords"}', value: 1}

@@ -486,7 +486,7 @@ operations:
       doc: >-
         Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is durable.
         Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It needs read access to
-        the streams and write access to the queue.
+        the streams and consume access to the queue, and send access too unless the consumer exists.
     request:
       - {include: consumer_definition}
       - {include: consumer_start}

@@ -33,6 +33,9 @@ func TestAuditNamesWhoDidWhat(t *testing.T) {
 	ask(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobQueue, MessageID: 1})
 	ask(wire.TypeQueuePurge, &wire.QueuePurgeRequest{Route: jobQueue})
 	ask(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: "stream://r/a/ledger"})
+	ask(wire.TypeStreamUpdateConsumer, &wire.StreamUpdateConsumerRequest{Queue: jobQueue, Selector: "stream://**"})
+	ask(wire.TypeStreamSeekConsumer, &wire.StreamSeekConsumerRequest{Queue: jobQueue, Position: 7, HasPosition: true})
+	ask(wire.TypeStreamDeleteConsumer, &wire.StreamDeleteConsumerRequest{Queue: jobQueue})
 	ask(wire.TypeScheduleCancel, &wire.ScheduleCancelRequest{Route: "schedule://r/a/s/o"})
 	ask(wire.TypeKVBegin, &wire.KVBeginRequest{Route: "kv://r/a/k", Mode: wire.KVTxModeReadWrite})
 	ask(wire.TypeKVDeleteRange, &wire.KVDeleteRangeRequest{Tx: 1, Route: "kv://r/a/k", Start: []byte("private"), End: []byte("z")})
@@ -62,6 +65,9 @@ func TestAuditNamesWhoDidWhat(t *testing.T) {
 		"deletion" + client + "operation=queue.cancel route=" + jobQueue + " id=1":                                         1,
 		"deletion" + client + "operation=queue.purge route=" + jobQueue:                                                    1,
 		"deletion" + client + "operation=stream.delete route=stream://r/a/ledger":                                          1,
+		"policy_change" + client + "operation=stream.update_consumer route=" + jobQueue + " selector=stream://**":          1,
+		"policy_change" + client + "operation=stream.seek_consumer route=" + jobQueue + " settings=Position=7":             1,
+		"deletion" + client + "operation=stream.delete_consumer route=" + jobQueue:                                         1,
 		"deletion" + client + "operation=schedule.cancel route=schedule://r/a/s/o":                                         1,
 		"deletion" + client + "operation=kv.delete_range route=kv://r/a/k":                                                 1,
 		"withdrawal" + client + "reason=token revoked":                                                                     1,

@@ -6,6 +6,7 @@ import type { View } from './view.js';
 import { ClientView } from './views/client.js';
 import { ClientsView } from './views/clients.js';
 import { ConnectorsView } from './views/connectors.js';
+import { consumers } from './views/consumers.js';
 import { FinishedView } from './views/finished.js';
 import { JobsView } from './views/jobs.js';
 import { KeysView } from './views/keys.js';
@@ -33,6 +34,7 @@ const views: View[] = [
   new ListingView(connection, schedules),
   new ListingView(connection, streams),
   new RecordsView(connection),
+  new ListingView(connection, consumers),
   new ListingView(connection, keyspaces),
   new KeysView(connection),
   new ListingView(connection, rpc),

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { streamCreateConsumer } from 'sdk/gen/stream.js';
 import { kv } from 'sdk/kv.js';
 import { queue } from 'sdk/queue.js';
 import { indentJson } from '../src/bytes.js';
@@ -466,4 +467,25 @@ test('the page says what a named admin token may do, and offers no more', async 
   assert.ok((await page.locator('#overview-tab').isHidden()) && (await page.locator('#queues').isVisible()));
   await visit(`jobs?route=${mail}`);
   await page.locator('#jobs .browser').waitFor();
+});
+
+test('a stream consumer that is about to miss records needs attention', async (t) => {
+  const world = await start(t, {
+    FITZ_ADMIN_TOKEN: token,
+    FITZ_ADMIN_OPEN_READS: 'true',
+    FITZ_STREAM_RETENTION: 'stream://acme/**=bytes=1000',
+  });
+  const client = await world.client();
+  await client.engine.exchange(streamCreateConsumer, { queue: mail, selector: 'stream://acme/orders/*', window: 1 });
+  for (let offset = 0; offset < 9; offset++) await append(client, 'stream://acme/orders/1', offset);
+  const page = await world.open(browser);
+  await eventually(text(page, '.health'), /may miss records: its unread ones take 80% of a stream's retention/);
+  await page.getByRole('link', { name: 'Show the consumers' }).click();
+  await eventually(
+    () => rows(page, '#consumers', 'route', 'from', 'state', 'lag', 'unread', 'retention', 'removed'),
+    [`${mail} stream://acme/orders/* window full 9 8 80% 0`],
+  );
+  await expectAccessibleTwice(page);
+  await page.locator('#consumers [role=row] .route b').click();
+  await eventually(text(page, '#jobs .subject'), /jobs\/mail/);
 });

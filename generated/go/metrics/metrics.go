@@ -571,6 +571,20 @@ type Stream struct {
 	WritersWaiting prometheus.Gauge
 	// FollowersWaiting is fitz_stream_followers_waiting: FETCH requests that wait for a record.
 	FollowersWaiting prometheus.Gauge
+	// Consumers is fitz_stream_consumers: consumers by state reading, window_full, queue_full or corrupt; labels: state.
+	Consumers *prometheus.GaugeVec
+	// ConsumerLag is fitz_stream_consumer_lag: the largest lag of a family's consumers: unread offsets plus unfinished
+	// jobs; labels: family.
+	ConsumerLag *prometheus.GaugeVec
+	// ConsumerRouteLag is fitz_stream_consumer_route_lag: the lag of a consumer whose queue queue_metrics selects; labels:
+	// family, route.
+	ConsumerRouteLag *prometheus.GaugeVec
+	// ConsumerStoppedSeconds is fitz_stream_consumer_stopped_seconds: the longest time for which a family's consumer with
+	// unread records has made no job. The full window of a paused queue does not count; labels: family.
+	ConsumerStoppedSeconds *prometheus.GaugeVec
+	// ConsumerRetentionRatio is fitz_stream_consumer_retention_ratio: the largest part of a stream's age or size limit that
+	// records take which a consumer has not read. At 1 they are removed; labels: family.
+	ConsumerRetentionRatio *prometheus.GaugeVec
 	// ConsumerJobsTotal is fitz_stream_consumer_jobs_total: jobs that consumers have made of records.
 	ConsumerJobsTotal prometheus.Counter
 	// ConsumerRemovedTotal is fitz_stream_consumer_removed_total: offsets that retention or deletion removed before a
@@ -583,26 +597,31 @@ type Stream struct {
 func NewStream(reg prometheus.Registerer) *Stream {
 	factory := promauto.With(reg)
 	return &Stream{
-		RequestsTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_requests_total", Help: "Stream requests, including rejected ones."}, []string{"operation"}),
-		FailuresTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:       factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
-		Subscriptions:        factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
-		SubEndedTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_sub_ended_total", Help: "Registrations that the broker ended."}),
-		Resources:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_resources", Help: "Resources."}),
-		AppendSessions:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_append_sessions", Help: "Open append sessions."}),
-		RecordsInTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_records_in_total", Help: "Records committed."}),
-		BytesInTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_in_total", Help: "Bytes of records committed."}),
-		RecordsOutTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_records_out_total", Help: "Records returned by READ."}),
-		BytesOutTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_out_total", Help: "Bytes of records returned by READ."}),
-		ExaminedTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_examined_total", Help: "Records and commits examined by READ."}),
-		WaitingReaders:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_waiting_readers", Help: "Reads waiting for an fsync."}),
-		RemovedTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_removed_total", Help: "Records removed by retention or by an operator."}),
-		RetentionBacklog:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_retention_backlog", Help: "Resources with records that retention has yet to remove."}),
-		WritersWaiting:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_writers_waiting", Help: "Appends that wait for an append session to end."}),
-		FollowersWaiting:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_followers_waiting", Help: "FETCH requests that wait for a record."}),
-		ConsumerJobsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_jobs_total", Help: "Jobs that consumers have made of records."}),
-		ConsumerRemovedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_removed_total", Help: "Offsets that retention or deletion removed before a consumer read them."}),
+		RequestsTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_requests_total", Help: "Stream requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_stream_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:         factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_stream_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		Subscriptions:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
+		NotifyDroppedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
+		SubEndedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_sub_ended_total", Help: "Registrations that the broker ended."}),
+		Resources:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_resources", Help: "Resources."}),
+		AppendSessions:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_append_sessions", Help: "Open append sessions."}),
+		RecordsInTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_records_in_total", Help: "Records committed."}),
+		BytesInTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_in_total", Help: "Bytes of records committed."}),
+		RecordsOutTotal:        factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_records_out_total", Help: "Records returned by READ."}),
+		BytesOutTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_bytes_out_total", Help: "Bytes of records returned by READ."}),
+		ExaminedTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_examined_total", Help: "Records and commits examined by READ."}),
+		WaitingReaders:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_waiting_readers", Help: "Reads waiting for an fsync."}),
+		RemovedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_removed_total", Help: "Records removed by retention or by an operator."}),
+		RetentionBacklog:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_retention_backlog", Help: "Resources with records that retention has yet to remove."}),
+		WritersWaiting:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_writers_waiting", Help: "Appends that wait for an append session to end."}),
+		FollowersWaiting:       factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_stream_followers_waiting", Help: "FETCH requests that wait for a record."}),
+		Consumers:              factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumers", Help: "Consumers by state reading, window_full, queue_full or corrupt."}, []string{"state"}),
+		ConsumerLag:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_lag", Help: "The largest lag of a family's consumers: unread offsets plus unfinished jobs."}, []string{"family"}),
+		ConsumerRouteLag:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_route_lag", Help: "The lag of a consumer whose queue queue_metrics selects."}, []string{"family", "route"}),
+		ConsumerStoppedSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_stopped_seconds", Help: "The longest time for which a family's consumer with unread records has made no job. The full window of a paused queue does not count."}, []string{"family"}),
+		ConsumerRetentionRatio: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_stream_consumer_retention_ratio", Help: "The largest part of a stream's age or size limit that records take which a consumer has not read. At 1 they are removed."}, []string{"family"}),
+		ConsumerJobsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_jobs_total", Help: "Jobs that consumers have made of records."}),
+		ConsumerRemovedTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_stream_consumer_removed_total", Help: "Offsets that retention or deletion removed before a consumer read them."}),
 	}
 }
 

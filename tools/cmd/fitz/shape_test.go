@@ -75,6 +75,12 @@ var uses = []use{
 	{command: "stream last", args: "stream://r/a/k"},
 	{command: "stream info", args: "stream://r/a/k"},
 	{command: "stream ls", args: "stream://** @"},
+	{command: "stream consumer create", args: "queue://r/a/fed --from stream://r/a/*", changes: wire.TypeStreamCreateConsumer},
+	{command: "stream consumer ls", args: "queue://** @"},
+	{command: "stream consumer info", args: "queue://r/a/fed"},
+	{command: "stream consumer update", args: "queue://r/a/fed --window 5", changes: wire.TypeStreamUpdateConsumer},
+	{command: "stream consumer seek", args: "queue://r/a/fed --start end", changes: wire.TypeStreamSeekConsumer},
+	{command: "stream consumer rm", args: "queue://r/a/fed", changes: wire.TypeStreamDeleteConsumer},
 	{command: "stream drop", args: "stream://** @ --before 1"},
 	{command: "stream retention", args: "stream://r/a/k --max-age 1h --yes", changes: wire.TypeStreamSetRetention},
 	{command: "stream delete", args: "stream://r/a/k --yes", changes: wire.TypeStreamDelete},
@@ -121,6 +127,9 @@ func TestSameFlags(t *testing.T) {
 			form := f.Target.Type().String() + " " + f.PlaceHolder
 			if f.Name == "type" { // a read takes several
 				form = strings.TrimPrefix(form, "[]")
+			}
+			if f.Name == "from" && strings.HasPrefix(name, "stream consumer ") { // its streams, where a read has a position
+				f.Name = "from-streams"
 			}
 			if before, known := forms[f.Name]; known && before != form || f.Help == "" {
 				t.Errorf("%s: --%s is %q, and elsewhere %q; its help is %q", name, f.Name, form, before, f.Help)

@@ -62,16 +62,20 @@ func (c *readCmd) options() (*fitz.ReadOptions, error) {
 	if c.Since == nil {
 		return o, nil
 	}
-	since, err := time.Parse(time.RFC3339, *c.Since)
-	if err != nil {
-		ago, err := input.Duration(*c.Since)
-		if err != nil || ago < 0 {
-			return nil, usage("--since: %q is neither a time such as 2026-01-02T15:04:05Z nor a duration such as 10m", *c.Since)
-		}
-		since = time.Now().Add(-ago)
+	var ok bool
+	if o.Since, ok = parseSince(*c.Since); !ok {
+		return nil, usage("--since: %q is neither a time such as 2026-01-02T15:04:05Z nor a duration such as 10m", *c.Since)
 	}
-	o.Since = since
 	return o, nil
+}
+
+// parseSince reads a time, or a duration before the present.
+func parseSince(text string) (since time.Time, ok bool) {
+	if since, err := time.Parse(time.RFC3339, text); err == nil {
+		return since, true
+	}
+	ago, err := input.Duration(text)
+	return time.Now().Add(-ago), err == nil && ago >= 0
 }
 
 // Run prints records.

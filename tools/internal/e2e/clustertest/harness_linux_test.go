@@ -28,6 +28,9 @@ func onlyInFull(t *testing.T) {
 }
 
 func TestMain(m *testing.M) {
+	if url := os.Getenv(replicaVariable); url != "" {
+		panic(runReplica(url))
+	}
 	if programs != "" {
 		m.Run()
 		return

@@ -1,0 +1,72 @@
+import { queueRoutes } from 'sdk/gen/routes.js';
+import { alarmColumn, barColumn, codeColumn, numberColumn } from '../columns.js';
+import { badge } from '../dom.js';
+import { printable } from '../format.js';
+import { type Answers, streamConsumersPath } from '../gen/admin.js';
+import type { Listing } from '../listing.js';
+import type { Column } from '../table.js';
+import { link } from '../view.js';
+
+type Consumer = Answers['stream_consumer'];
+
+/** The part of a stream's retention from which unread records are a finding of the broker. */
+const nearPercent = 75;
+
+const lag = ({ lag }: Consumer): number => lag;
+const isNear = ({ retention_percent }: Consumer): boolean => retention_percent >= nearPercent;
+
+/** Every backlog fills the window, so only the other causes are errors. */
+const isBlocked = ({ state }: Consumer): boolean => state === 'queue_full' || state === 'corrupt';
+
+const stateColumn: Column<Consumer> = {
+  name: 'state',
+  title: 'State',
+  width: '6.6rem',
+  value: ({ state }) => state.replace('_', ' '),
+  draw(text, consumer) {
+    if (consumer.state === 'reading') return [text];
+    const mark = badge(isBlocked(consumer) ? 'bad' : 'plain', text);
+    mark.title = printable(consumer.reason ?? '');
+    return [mark];
+  },
+  compare: (a, b) => a.stopped_seconds - b.stopped_seconds,
+};
+
+const retentionColumn: Column<Consumer> = {
+  ...numberColumn<Consumer>('retention', 'Retention', ({ retention_percent }) => retention_percent, percent),
+  width: '5.4rem',
+  draw: (text, consumer) => [isNear(consumer) ? badge('bad', text) : text],
+};
+
+function percent(n: number): string {
+  return `${n}%`;
+}
+
+export const consumers: Listing<Consumer> = {
+  name: 'consumers',
+  path: streamConsumersPath,
+  items: 'consumers',
+  parameter: 'selector',
+  grammar: queueRoutes,
+  everyMs: 1000,
+  empty: 'This family has no stream consumers here.',
+  route: ({ queue }) => queue,
+  columns: [
+    { ...codeColumn<Consumer>('from', 'From', ({ selector }) => printable(selector)), width: '1.4fr', lead: false },
+    stateColumn,
+    { ...barColumn('lag', 'Lag', lag), width: '0.9fr' },
+    { ...numberColumn<Consumer>('unread', 'Unread', ({ unread }) => unread), width: '4.8rem', minor: true },
+    { ...numberColumn<Consumer>('jobs', 'Unfinished', ({ unfinished }) => unfinished), width: '5.6rem', minor: true },
+    retentionColumn,
+    { ...alarmColumn<Consumer>('removed', 'Removed', ({ removed }) => removed), width: '4.8rem' },
+  ],
+  figures: {
+    Consumers: { of: () => 1 },
+    Lag: { of: lag },
+    'Near retention': { of: (consumer) => Number(isNear(consumer)), alarming: true },
+    'Removed unread': { of: ({ removed }) => removed, alarming: true },
+  },
+  derive: () => ({}),
+  bar: lag,
+  opens: ({ route }, family) => link('jobs', { route, family }),
+};

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// lagHelp explains the counts of a consumer (S-94).
+const lagHelp = `The lag is the unread offsets plus the unfinished jobs of the queue. Unread offsets include records that will not
+match. Removed counts those that retention or deletion took before they were read. The state is reading, or names why
+the consumer has stopped: window_full, queue_full or corrupt.`
+
+type consumerLsCmd struct {
+	Selector string      `arg:"" optional:"" default:"queue://**" help:"The queues: queue://realm/area/resource, where * matches one segment and ** any number."`
+	In       familyAdmin `embed:""`
+}
+
+// Help is the long help text.
+func (*consumerLsCmd) Help() string {
+	return lagHelp + `
+
+RETENTION is the largest part of a stream's age or size limit that unread records take. At 100% they are removed. The
+command uses the admin interface.`
+}
+
+// Run lists consumers.
+func (c *consumerLsCmd) Run(a *app) error {
+	if err := checkSelector(&route.Queue, c.Selector); err != nil {
+		return err
+	}
+	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t := a.table("QUEUE", "FROM", "ORDER", "STATE", "POSITION", "LAG", "UNREAD", "UNFINISHED", "REMOVED", "RETENTION")
+		query := c.In.query("selector", c.Selector)
+		return t.end(listing(ctx, k, settings.AdminPathStreamConsumers, query, func(x adminapi.StreamConsumer) error {
+			return t.addNoted(x, "REASON", x.Reason, x.Queue, x.Selector, x.Order, x.State, x.Position, x.Lag, x.Unread,
+				x.Unfinished, x.Removed, fmt.Sprint(x.RetentionPercent, "%"))
+		}))
+	})
+}
+
+type consumerInfoCmd struct {
+	Name consumerQueue `embed:""`
+}
+
+// Help is the long help text.
+func (*consumerInfoCmd) Help() string {
+	return lagHelp + " The command needs read permission on the queue."
+}
+
+// Run describes one consumer.
+func (c *consumerInfoCmd) Run(a *app) error {
+	if err := c.Name.check(); err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		info, err := client.Stream().ConsumerInfo(ctx, c.Name.Queue, nil)
+		if err != nil {
+			return err
+		}
+		f := facts{object: map[string]any{"queue": c.Name.Queue}}
+		f.add("selector", info.Selector)
+		f.add("order", info.Order)
+		addList := func(name string, values []string) {
+			if len(values) > 0 {
+				f.object[name] = values
+				f.line(name, fmt.Sprintf("%q", values))
+			}
+		}
+		addList("types", info.Types)
+		addList("except_types", info.ExceptTypes)
+		if info.TypePrefix != "" {
+			f.add("type_prefix", info.TypePrefix)
+		}
+		f.add("window", info.Window)
+		f.add("state", info.State)
+		f.add("position", info.Position)
+		f.add("unread", info.Unread)
+		f.add("unfinished", info.Unfinished)
+		f.add("lag", info.Lag)
+		f.add("removed", info.Removed)
+		return f.print(a)
+	})
+}
