@@ -4265,6 +4265,67 @@
     put: |-
       if t != nil && !fault("schedule.queue-unchecked") && !s.AuthorizeRoute
 
+- id: consumer.ignores-conflict
+  side: broker
+  breaks: [S-90]
+  what: lets a consumer be created again with another definition
+  killed_by: [STREAM-CONSUMERS]
+  edits:
+  - file: broker/consumer/requests.go
+    find: |-
+      if what := c.conflict(def); what != "" {
+    put: |-
+      if what := c.conflict(def); what != "" && !fault("consumer.ignores-conflict") {
+
+- id: consumer.seeks-beyond-end
+  side: broker
+  breaks: [S-91]
+  what: moves a consumer beyond the end of its scope
+  killed_by: [STREAM-CONSUMERS]
+  edits:
+  - file: broker/consumer/requests.go
+    find: |-
+      position = min(req.Position, position)
+    put: |-
+      if position = min(req.Position, position); fault("consumer.seeks-beyond-end") { position = req.Position }
+
+- id: consumer.jobs-without-position
+  side: broker
+  breaks: [S-92]
+  what: writes jobs without the position, so that a restart repeats them
+  killed_by: [STREAM-CONSUMERS]
+  edits:
+  - file: broker/consumer/feeding.go
+    find: |-
+      f.saveProgress(&batch, c)
+      	c.writes++
+    put: |-
+      if !fault("consumer.jobs-without-position") { f.saveProgress(&batch, c) }; c.writes++
+
+- id: consumer.forged-header
+  side: broker
+  breaks: [S-93]
+  what: lets a record's header pass for the broker's
+  killed_by: [STREAM-CONSUMER-START]
+  edits:
+  - file: broker/consumer/job.go
+    find: |-
+      if !slices.ContainsFunc(ownHeaders,
+    put: |-
+      if fault("consumer.forged-header") || !slices.ContainsFunc(ownHeaders,
+
+- id: consumer.ignores-window
+  side: broker
+  breaks: [S-94]
+  what: reads on although the window is full
+  killed_by: [STREAM-CONSUMERS]
+  edits:
+  - file: broker/consumer/feeding.go
+    find: |-
+      case u.Jobs >= int64(def.Window):
+    put: |-
+      case u.Jobs >= int64(def.Window) && !fault("consumer.ignores-window"):
+
 - id: schedule.create-removes-queue
   side: broker
   breaks: [H-01]

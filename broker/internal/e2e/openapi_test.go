@@ -429,6 +429,10 @@ func (d *described) checkData() {
 	filled, without := run(), run(broker.WithDisk(func() (store.Engine, error) { return nil, store.ErrUnwritable }))
 	storeOneOfEach(t, filled)
 	storeRecordAndGroup(t, filled)
+	err := connectSDK(t, filled).Stream().CreateConsumer(t.Context(), "queue://acme/jobs/fed", "stream://acme/orders/*", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, path := range dataPaths {
 		method, query := methodOf(path), url.Values{}
 		for _, p := range d.document.Paths[path][method].Parameters {

@@ -287,6 +287,16 @@ type Streams struct {
 	Next string `json:"next,omitempty"`
 }
 
+// StreamConsumers is an object: a listing.
+type StreamConsumers struct {
+	// The items.
+	Consumers []StreamConsumer `json:"consumers"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter after of the next page.
+	Next string `json:"next,omitempty"`
+}
+
 // Schedules is an object: a listing.
 type Schedules struct {
 	// The items.
@@ -525,6 +535,58 @@ type RetentionSetting struct {
 	// The size above which the oldest records are removed.
 	MaxBytes uint64 `json:"max_bytes,omitempty"`
 }
+
+// StreamConsumer is an object: one consumer, which feeds a queue from streams.
+type StreamConsumer struct {
+	// The route of its queue.
+	Queue string `json:"queue"`
+	// Its streams.
+	Selector string `json:"selector"`
+	// Whether the jobs of each stream run one at a time, in order.
+	Order string `json:"order"`
+	// The only types that make a job.
+	Types []string `json:"types,omitempty"`
+	// The types that make no job.
+	ExceptTypes []string `json:"except_types,omitempty"`
+	// What a type must start with.
+	TypePrefix string `json:"type_prefix,omitempty"`
+	// The most unfinished jobs.
+	Window uint32 `json:"window"`
+	// Whether it reads, or why it has stopped.
+	State string `json:"state"`
+	// The limit or error at which it has stopped.
+	Reason string `json:"reason,omitempty"`
+	// How long a record has waited without any job being made. It is 0 if the window of a paused queue is full, and
+	// restarts with the broker.
+	StoppedSeconds float64 `json:"stopped_seconds"`
+	// The first offset of the selector's scope that it has not examined.
+	Position uint64 `json:"position"`
+	// Offsets that it has not examined, including those that will not match.
+	Unread uint64 `json:"unread"`
+	// Unfinished jobs of its queue.
+	Unfinished uint64 `json:"unfinished"`
+	// The sum of unread and unfinished.
+	Lag uint64 `json:"lag"`
+	// Offsets that retention or deletion removed before it read them.
+	Removed uint64 `json:"removed"`
+	// The largest part of a stream's age or size limit that unread records take. At 100 they are removed. It is a few
+	// seconds old, and a size is estimated.
+	RetentionPercent uint32 `json:"retention_percent"`
+}
+
+// Values of order of stream_consumer.
+const (
+	StreamConsumerOrderStream = "stream"
+	StreamConsumerOrderNone   = "none"
+)
+
+// Values of state of stream_consumer.
+const (
+	StreamConsumerStateReading    = "reading"
+	StreamConsumerStateWindowFull = "window_full"
+	StreamConsumerStateQueueFull  = "queue_full"
+	StreamConsumerStateCorrupt    = "corrupt"
+)
 
 // Schedule is an object: one definition.
 type Schedule struct {
@@ -967,13 +1029,15 @@ const (
 
 // Values of kind of finding.
 const (
-	FindingKindState        = "state"
-	FindingKindStorage      = "storage"
-	FindingKindLimit        = "limit"
-	FindingKindDeadLetters  = "dead_letters"
-	FindingKindSlowClients  = "slow_clients"
-	FindingKindFailingJobs  = "failing_jobs"
-	FindingKindStrandedJobs = "stranded_jobs"
+	FindingKindState            = "state"
+	FindingKindStorage          = "storage"
+	FindingKindLimit            = "limit"
+	FindingKindDeadLetters      = "dead_letters"
+	FindingKindSlowClients      = "slow_clients"
+	FindingKindFailingJobs      = "failing_jobs"
+	FindingKindStrandedJobs     = "stranded_jobs"
+	FindingKindUnreadRecords    = "unread_records"
+	FindingKindStoppedConsumers = "stopped_consumers"
 )
 
 // LimitUse is an object: the use of one limit.

@@ -847,6 +847,9 @@ const (
 	// QueueMetricsSeriesMax: queues with series of their own, per scrape of the metrics. An operator may change it. Beyond
 	// it: further queues count only in the totals.
 	QueueMetricsSeriesMax = 1000
+	// StreamConsumerMetricsSeriesMax: consumers with a series of their own, per scrape of the metrics. An operator may
+	// change it. Beyond it: each family exports an equal share, the largest lags first.
+	StreamConsumerMetricsSeriesMax = 1000
 	// AdminPageItemsMax: items, per page of an admin listing. Beyond it: treated as 1,000.
 	AdminPageItemsMax = 1000
 	// AdminHistorySamplesMax: samples, per history of the admin interface. Beyond it: the oldest is dropped.
@@ -1255,6 +1258,7 @@ var All = []Bound{
 	{Name: "principals_max", Default: PrincipalsMax, Unit: "rows", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "The table is kept in memory."},
 	{Name: "principals_file_bytes_max", Default: PrincipalsFileBytesMax, Unit: "bytes", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "A wrong path must not fill the broker's memory."},
 	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "queues with series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
+	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each family exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "admin_history_samples_max", Default: AdminHistorySamplesMax, Unit: "samples", Scope: "history of the admin interface", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the oldest is dropped", Because: "Longer histories belong in a monitoring system."},
 }

@@ -192,6 +192,7 @@ type Limits struct {
 	ClusterDrainCallsMs            int64 // ms before GOAWAY
 	ClusterClockSkewMs             int64 // ms between a node's wall clock and the majority's
 	QueueMetricsSeriesMax          int64 // queues with series of their own
+	StreamConsumerMetricsSeriesMax int64 // consumers with a series of their own
 }
 
 // Default returns the limits that hold when an operator changed none.
@@ -380,6 +381,7 @@ func Default() Limits {
 		ClusterDrainCallsMs:            ClusterDrainCallsMs,
 		ClusterClockSkewMs:             ClusterClockSkewMs,
 		QueueMetricsSeriesMax:          QueueMetricsSeriesMax,
+		StreamConsumerMetricsSeriesMax: StreamConsumerMetricsSeriesMax,
 	}
 }
 
@@ -784,6 +786,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.ClusterClockSkewMs
 	case "queue_metrics_series_max":
 		return &l.QueueMetricsSeriesMax
+	case "stream_consumer_metrics_series_max":
+		return &l.StreamConsumerMetricsSeriesMax
 	}
 	return nil
 }

@@ -66,6 +66,7 @@ const (
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
 	AdminPathStreamRetention     = "/v1/streams/retention"    // the retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"         // removes records from the front of streams
+	AdminPathStreamConsumers     = "/v1/streams/consumers"    // a family's stream consumers with their state and lag. One listing runs at a time; others wait for it
 	AdminPathSchedules           = "/v1/schedules"            // a family's schedules with their next and last run times. One listing runs at a time; others wait for it
 	AdminPathRevocations         = "/v1/revocations"          // the revoked subjects and token ids of a family
 	AdminPathRevocationAdd       = "/v1/revocations/add"      // revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one
@@ -137,6 +138,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/streams":              {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/streams/retention":    {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/streams/drop":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "selector", "before", "dry_run"}},
+	"/v1/streams/consumers":    {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/schedules":            {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/revocations":          {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family"}},
 	"/v1/revocations/add":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "claim", "value", "seconds"}},

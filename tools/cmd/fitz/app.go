@@ -128,13 +128,6 @@ type grammar struct {
 		Drop      streamDropCmd   `cmd:"" help:"Remove the oldest records of streams."`
 		Retention retentionCmd    `cmd:"" help:"Show or set how long and how much a stream keeps."`
 		Delete    streamDeleteCmd `cmd:"" help:"Remove a stream with all its records."`
-		Append    appendCmd       `cmd:"" help:"Append a record, or one for each line."`
-		Read      readCmd         `cmd:"" help:"Print the records that match a selector."`
-		Last      lastCmd         `cmd:"" help:"Print the latest record of a stream."`
-		Info      infoCmd         `cmd:"" help:"Print the offsets of a stream."`
-		Ls        streamLsCmd     `cmd:"" help:"List streams with their offsets and sizes."`
-		Drop      streamDropCmd   `cmd:"" help:"Remove the oldest records of streams."`
-		Delete    streamDeleteCmd `cmd:"" help:"Remove a stream with all its records."`
 
 		Consumer consumerCmds `cmd:"" help:"Feed queues from streams, and see their lag."`
 	} `cmd:"" help:"Append to streams and read them."`

@@ -35,7 +35,7 @@ func TestStreamConsumers(t *testing.T) {
 		step{line: "stream append stream://r/a/k skipped --type seen"},
 		step{line: "stream append stream://r/a/k new --type paid"},
 		step{line: receive, out: "new\n"},
-		step{line: update, code: exitUsage, message: "give something to change"},
+		step{line: strings.TrimSpace(update), code: exitUsage, message: "give something to change"},
 		step{line: update + "--no-filter --type a", code: exitUsage, message: "--no-filter"},
 		step{line: update + "--from stream://r/**", code: exitFailure, message: "delete the consumer"},
 		step{line: update + "--order none"},
@@ -45,7 +45,7 @@ func TestStreamConsumers(t *testing.T) {
 	shows(info, `order none except types ["paid"] window 5`)
 	s.steps(
 		step{line: update + "--no-filter --window 7"},
-		step{line: seek, code: exitUsage, message: "either --start or --position"},
+		step{line: strings.TrimSpace(seek), code: exitUsage, message: "either --start or --position"},
 		step{line: seek + "--position 9", out: "3\n"},
 		step{line: seek + "--start 1h", out: "0\n"},
 		step{line: receive, out: "old\n"}, step{line: receive, out: "skipped\n"}, step{line: receive, out: "new\n"},

@@ -1076,6 +1076,9 @@ pub const PRINCIPALS_FILE_BYTES_MAX: u64 = 4194304;
 /// Queues with series of their own, per scrape of the metrics.
 pub const QUEUE_METRICS_SERIES_MAX: u64 = 1000;
 
+/// Consumers with a series of their own, per scrape of the metrics.
+pub const STREAM_CONSUMER_METRICS_SERIES_MAX: u64 = 1000;
+
 /// Items, per page of an admin listing.
 pub const ADMIN_PAGE_ITEMS_MAX: u64 = 1000;
 

@@ -1077,6 +1077,9 @@ export const principalsFileBytesMax = 4194304;
 /** Queues with series of their own, per scrape of the metrics. */
 export const queueMetricsSeriesMax = 1000;
 
+/** Consumers with a series of their own, per scrape of the metrics. */
+export const streamConsumerMetricsSeriesMax = 1000;
+
 /** Items, per page of an admin listing. */
 export const adminPageItemsMax = 1000;
 

@@ -1086,6 +1086,9 @@ internal static class Bounds
     /// <summary>Queues with series of their own, per scrape of the metrics.</summary>
     public const int QueueMetricsSeriesMax = 1000;
 
+    /// <summary>Consumers with a series of their own, per scrape of the metrics.</summary>
+    public const int StreamConsumerMetricsSeriesMax = 1000;
+
     /// <summary>Items, per page of an admin listing.</summary>
     public const int AdminPageItemsMax = 1000;
 

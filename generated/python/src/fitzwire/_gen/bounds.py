@@ -1081,6 +1081,9 @@ PRINCIPALS_FILE_BYTES_MAX: Final = 4194304
 QUEUE_METRICS_SERIES_MAX: Final = 1000
 """Queues with series of their own, per scrape of the metrics."""
 
+STREAM_CONSUMER_METRICS_SERIES_MAX: Final = 1000
+"""Consumers with a series of their own, per scrape of the metrics."""
+
 ADMIN_PAGE_ITEMS_MAX: Final = 1000
 """Items, per page of an admin listing."""
 
