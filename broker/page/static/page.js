@@ -1485,7 +1485,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x9e2710e88b2d090bn;
+var specFingerprint = 0xc9deb92c42069e34n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -6559,7 +6559,6 @@ var sessionsPath = "/v1/sessions";
 var sessionHoldingsPath = "/v1/sessions/holdings";
 var statusPath = "/v1/status";
 var streamsPath = "/v1/streams";
-var streamConsumersPath = "/v1/streams/consumers";
 var streamRecordsPath = "/v1/streams/records";
 var pageSessionPath = "/ws";
 
@@ -7903,7 +7902,7 @@ var ClientView = class extends View {
 var pollMs3 = 2e3;
 var tones = { running: "good", stopped: "bad", invalid: "bad" };
 var stateOf = ({ state, stale }) => stale && state !== "invalid" ? "stale" : state;
-var lagOf = ({ lag: lag2, lag_precision, stale }) => stale || lag_precision === "unknown" ? -1 : lag2;
+var lagOf = ({ lag, lag_precision, stale }) => stale || lag_precision === "unknown" ? -1 : lag;
 function pathOf({ role, kind, endpoint, queue: queue2 }) {
   const ends = [`${kind} ${endpoint}`, queue2.replace("queue://", "")];
   return kind === "" ? "\u2013" : (role === "sink" ? ends.reverse() : ends).join(" \u2192 ");
@@ -8003,61 +8002,6 @@ var ConnectorsView = class extends View {
     if (route !== "")
       location.assign(link("jobs", { route, state: dead > 0 ? "dead" : "", family: this.get("family") }));
   }
-};
-
-// src/views/consumers.ts
-var nearPercent = 75;
-var lag = ({ lag: lag2 }) => lag2;
-var isNear = ({ retention_percent }) => retention_percent >= nearPercent;
-var isBlocked = ({ state }) => state === "queue_full" || state === "corrupt";
-var stateColumn = {
-  name: "state",
-  title: "State",
-  width: "6.6rem",
-  value: ({ state }) => state.replace("_", " "),
-  draw(text, consumer) {
-    if (consumer.state === "reading") return [text];
-    const mark = badge(isBlocked(consumer) ? "bad" : "plain", text);
-    mark.title = printable2(consumer.reason ?? "");
-    return [mark];
-  },
-  compare: (a, b) => a.stopped_seconds - b.stopped_seconds
-};
-var retentionColumn = {
-  ...numberColumn("retention", "Retention", ({ retention_percent }) => retention_percent, percent),
-  width: "5.4rem",
-  draw: (text, consumer) => [isNear(consumer) ? badge("bad", text) : text]
-};
-function percent(n) {
-  return `${n}%`;
-}
-var consumers = {
-  name: "consumers",
-  path: streamConsumersPath,
-  items: "consumers",
-  parameter: "selector",
-  grammar: queueRoutes,
-  everyMs: 1e3,
-  empty: "This family has no stream consumers here.",
-  route: ({ queue: queue2 }) => queue2,
-  columns: [
-    { ...codeColumn("from", "From", ({ selector }) => printable2(selector)), width: "1.4fr", lead: false },
-    stateColumn,
-    { ...barColumn("lag", "Lag", lag), width: "0.9fr" },
-    { ...numberColumn("unread", "Unread", ({ unread }) => unread), width: "4.8rem", minor: true },
-    { ...numberColumn("jobs", "Unfinished", ({ unfinished }) => unfinished), width: "5.6rem", minor: true },
-    retentionColumn,
-    { ...alarmColumn("removed", "Removed", ({ removed }) => removed), width: "4.8rem" }
-  ],
-  figures: {
-    Consumers: { of: () => 1 },
-    Lag: { of: lag },
-    "Near retention": { of: (consumer) => Number(isNear(consumer)), alarming: true },
-    "Removed unread": { of: ({ removed }) => removed, alarming: true }
-  },
-  derive: () => ({}),
-  bar: lag,
-  opens: ({ route }, family) => link("jobs", { route, family })
 };
 
 // src/content.ts
@@ -8384,7 +8328,7 @@ function editPolicy(subject, policy, save) {
 
 // src/views/delivery.ts
 function holds(queue2) {
-  const { gate, ready, consumers: consumers2, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
+  const { gate, ready, consumers, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
   const found = [];
   if (gate === "paused") {
     found.push({ tone: "wait", label: "paused", text: "Nothing is delivered until the queue is resumed." });
@@ -8396,7 +8340,7 @@ function holds(queue2) {
   } else if (gate === "failover") {
     found.push({ tone: "wait", label: "failover", text: "Its groups wait a few seconds for handlers to stop." });
   }
-  if (ready > 0 && consumers2 === 0 && gate !== "paused") {
+  if (ready > 0 && consumers === 0 && gate !== "paused") {
     found.push({ tone: "bad", label: "no consumer", text: "Jobs are ready, but no client waits for one or has one." });
   }
   if (blocked > 0) {
@@ -8493,7 +8437,7 @@ var queues = {
     { ...column("oldest", "Oldest", "3.6rem", (queue2) => queue2.oldest_seconds), value: oldest },
     { ...column("in", "In/s", "3.2rem", ({ inRate = 0 }) => inRate), minor: true },
     { ...column("out", "Out/s", "3.2rem", ({ outRate = 0 }) => outRate), minor: true },
-    column("consumers", "Consumers", "4.8rem", ({ consumers: consumers2 }) => consumers2)
+    column("consumers", "Consumers", "4.8rem", ({ consumers }) => consumers)
   ],
   figures: {
     Queues: { of: () => 1 },
@@ -8641,7 +8585,7 @@ var JobsView = class extends ContentView {
   #showQueue(state) {
     const queue2 = this.#queue;
     const { ready = 0, delayed = 0, blocked = 0, reserved = 0, dead = 0 } = queue2 ?? {};
-    const { consumers: consumers2 = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
+    const { consumers = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
     const all = ready + delayed + blocked + reserved + dead;
     const counts = { "": all, ready, delayed, blocked, reserved, dead };
     for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
@@ -8653,7 +8597,7 @@ var JobsView = class extends ContentView {
     this.#control.show(queue2);
     this.figure("In per second", count(inRate));
     this.figure("Out per second", count(outRate));
-    this.figure("Consumers", count(consumers2), consumers2 === 0 && ready > 0 && queue2?.gate !== "paused");
+    this.figure("Consumers", count(consumers), consumers === 0 && ready > 0 && queue2?.gate !== "paused");
     this.figure("Oldest ready job", queue2 ? oldest(queue2) : "\u2013");
   }
   describe(job) {
@@ -9269,7 +9213,7 @@ function nodeTable(parent) {
         numeric: true,
         value: known(({ free_bytes }) => size(free_bytes))
       },
-      { name: "lag", title: "Lag in entries", width: "6rem", numeric: true, value: ({ lag: lag2 }) => count(lag2) }
+      { name: "lag", title: "Lag in entries", width: "6rem", numeric: true, value: ({ lag }) => count(lag) }
     ],
     order: (a, b) => a.key < b.key ? -1 : Number(a.key > b.key),
     activate: () => {
@@ -9288,8 +9232,6 @@ var verdicts = { ok: "Healthy", warning: "Needs attention", critical: "Critical"
 var remedies = {
   dead_letters: ["Show the queues", link("queues", { sort: "-dead" })],
   failing_jobs: ["Show the failing queues", link("queues", { sort: "-failing" })],
-  unread_records: ["Show the consumers", link("consumers", { sort: "-retention" })],
-  stopped_consumers: ["Show the stopped consumers", link("consumers", { sort: "-state" })],
   slow_clients: ["Show the clients", link("clients")]
 };
 var share = ({ used, limit }) => used / limit;
@@ -9557,7 +9499,6 @@ var views = [
   new ListingView(connection, schedules),
   new ListingView(connection, streams),
   new RecordsView(connection),
-  new ListingView(connection, consumers),
   new ListingView(connection, keyspaces),
   new KeysView(connection),
   new ListingView(connection, rpc),

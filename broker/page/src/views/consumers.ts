@@ -52,13 +52,18 @@ export const consumers: Listing<Consumer> = {
   empty: 'This family has no stream consumers here.',
   route: ({ queue }) => queue,
   columns: [
-    { ...codeColumn<Consumer>('from', 'From', ({ selector }) => printable(selector)), width: '1.4fr', lead: false },
+    {
+      ...codeColumn<Consumer>('from', 'From', ({ selector }) => printable(selector)),
+      width: '1.4fr',
+      lead: false,
+      minor: true,
+    },
     stateColumn,
     { ...barColumn('lag', 'Lag', lag), width: '0.9fr' },
     { ...numberColumn<Consumer>('unread', 'Unread', ({ unread }) => unread), width: '4.8rem', minor: true },
     { ...numberColumn<Consumer>('jobs', 'Unfinished', ({ unfinished }) => unfinished), width: '5.6rem', minor: true },
     retentionColumn,
-    { ...alarmColumn<Consumer>('removed', 'Removed', ({ removed }) => removed), width: '4.8rem' },
+    { ...alarmColumn<Consumer>('removed', 'Removed', ({ removed }) => removed), width: '4.8rem', minor: true },
   ],
   figures: {
     Consumers: { of: () => 1 },
