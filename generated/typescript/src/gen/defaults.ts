@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x96bac80a74787300n;
+export const specFingerprint = 0x504edd809f226c50n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
