@@ -1485,7 +1485,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xc9deb92c42069e34n;
+var specFingerprint = 0x504edd809f226c50n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -2452,6 +2452,7 @@ var Session = class {
   /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
   #parked(label) {
     const call = this.#pending.get(label);
+    call?.request.parked?.();
     if (call?.lane === void 0 || call.late || !call.request.op.waitsForWriter) return;
     const { lane } = call;
     call.lane = void 0;
@@ -4010,6 +4011,120 @@ function marginMs(ttlMs) {
   return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
 }
 
+// ../../generated/typescript/src/core/tenure.ts
+var Tenure = class {
+  engine;
+  life = new AbortController();
+  state = "held";
+  lost;
+  deadline = 0;
+  #autoRenew;
+  #ttlMs = 0;
+  #failures = 0;
+  // of renewals in a row
+  #turn = Promise.resolve();
+  // the last renewal: the deadline of the broker is that of the last one
+  #stopExpiry = () => {
+  };
+  #stopRenewal = () => {
+  };
+  constructor(engine, autoRenew) {
+    this.engine = engine;
+    this.#autoRenew = autoRenew;
+    lookFirst(this.life.signal, () => this.look());
+  }
+  /** Sets the times after a request of that instant has succeeded. */
+  renewed(sent, ttlMs) {
+    this.#ttlMs = ttlMs;
+    this.#failures = 0;
+    this.#expireAt(expiry(sent, ttlMs));
+    this.#renewAt(sent + this.engine.spread(ttlMs / renewFraction, renewJitter));
+  }
+  #expireAt(deadline) {
+    this.deadline = deadline;
+    this.#stopExpiry();
+    this.#stopExpiry = this.#at(deadline, () => this.look());
+  }
+  #renewAt(instant2) {
+    this.#stopRenewal();
+    if (this.#autoRenew) this.#stopRenewal = this.#at(instant2, () => this.renewNow());
+  }
+  /** Renews in the background. A failure is retried until the deadline. */
+  renewNow() {
+    this.#stopRenewal();
+    this.renew(void 0, this.life.signal).catch(() => {
+    });
+  }
+  #at(instant2, fn) {
+    const { clock } = this.engine;
+    return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
+  }
+  /** Ends a tenure whose deadline has passed although no timer has come yet (L-104). */
+  look() {
+    if (this.state === "held" && this.isOver) this.expired();
+  }
+  /** The time until the deadline, or 0 once the tenure has ended. */
+  get remainingMs() {
+    this.look();
+    return this.state === "held" ? this.deadline - this.engine.clock.now() : 0;
+  }
+  /**
+   * Sends one renewal and acts on its result. A failure does not end the tenure, the deadline does, unless the broker
+   * answers that it is gone (L-97). Without a ttl it uses that of the renewal before it, which may still be in flight.
+   */
+  async renew(ttlMs, signal) {
+    const before = this.#turn;
+    const turn = new Deferred();
+    this.#turn = turn.promise;
+    try {
+      await orAbort(before, signal);
+      await this.#renew(ttlMs ?? this.#ttlMs, signal);
+    } finally {
+      before.then(() => turn.resolve());
+    }
+  }
+  async #renew(ttlMs, signal) {
+    const { engine } = this;
+    signal.throwIfAborted();
+    const sent = engine.clock.now();
+    const before = this.deadline;
+    this.#expireAt(Math.min(before, expiry(sent, ttlMs)));
+    try {
+      const grant2 = await this.send(ttlMs, signal);
+      if (this.isOver) return;
+      this.renewed(sent, ttlMs);
+      this.granted?.(grant2);
+    } catch (error) {
+      this.failed(error);
+      if (!this.isOver) {
+        if (error instanceof FitzError && error.outcome === "rejected") this.#expireAt(before);
+        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
+      }
+      throw error;
+    }
+  }
+  get isOver() {
+    return this.state !== "held" || this.engine.clock.now() >= this.deadline;
+  }
+  /** Sets the final state and stops the timers. The caller then aborts `life`. False: the tenure had ended. */
+  stop(lost) {
+    if (this.state !== "held") return false;
+    this.state = lost === void 0 ? "released" : "lost";
+    this.lost = lost;
+    this.#stopExpiry();
+    this.#stopRenewal();
+    return true;
+  }
+  /**
+   * Releases what has expired here. The broker may count it as held for long: a renewal whose answer did not come has
+   * moved its deadline. The margin is the program's, to end its work before others begin.
+   */
+  afterMargin(release2) {
+    this.engine.later(marginMs(this.#ttlMs), () => void release2().catch(() => {
+    }));
+  }
+};
+
 // ../../generated/typescript/src/base/places.ts
 var Places = class {
   #free;
@@ -4135,137 +4250,63 @@ var unseen = new FinalizationRegistry((held) => {
   held.unseen = true;
 });
 var released = /* @__PURE__ */ new DOMException("the lease was released", "AbortError");
-var Held = class {
+var Held = class extends Tenure {
   session;
   key;
-  life = new AbortController();
   /** The program has lost sight of the handle. */
   unseen = false;
   token;
-  state = "held";
-  lost;
-  deadline = 0;
   #leases;
-  #autoRenew;
-  #ttlMs = 0;
-  #failures = 0;
-  // of renewals in a row
-  #turn = Promise.resolve();
-  // the last RENEW: the deadline of the broker is that of the last one
-  #stopExpiry = () => {
-  };
-  #stopRenewal = () => {
-  };
   constructor(session, { key: key2, ttlMs, autoRenew }, token, sent) {
+    super(session.engine, autoRenew);
     this.session = session;
     this.key = key2;
     this.token = token;
-    this.#autoRenew = autoRenew;
-    this.#leases = session.engine.service(LeaseService);
+    this.#leases = this.engine.service(LeaseService);
     this.#leases.held.add(this);
-    lookFirst(this.life.signal, () => this.look());
-    this.#renewed(sent, ttlMs);
+    this.renewed(sent, ttlMs);
   }
-  /** Sets the times after a request of that instant has succeeded. */
-  #renewed(sent, ttlMs) {
-    this.#ttlMs = ttlMs;
-    this.#failures = 0;
-    this.#expireAt(expiry(sent, ttlMs));
-    this.#renewAt(sent + this.session.engine.spread(ttlMs / renewFraction, renewJitter));
+  renewNow() {
+    if (this.unseen) {
+      this.unseen = false;
+      this.engine.event({ name: "fitz.lease.leaked", route: this.key.route });
+    }
+    super.renewNow();
   }
-  #expireAt(deadline) {
-    this.deadline = deadline;
-    this.#stopExpiry();
-    this.#stopExpiry = this.#at(deadline, () => this.look());
-  }
-  #renewAt(instant2) {
-    this.#stopRenewal();
-    if (!this.#autoRenew) return;
-    this.#stopRenewal = this.#at(instant2, () => {
-      const { engine } = this.session;
-      if (this.unseen) {
-        this.unseen = false;
-        engine.event({ name: "fitz.lease.leaked", route: this.key.route });
-      }
-      this.renew(void 0, this.life.signal).catch(() => {
-      });
-    });
-  }
-  #at(instant2, fn) {
-    const { clock } = this.session.engine;
-    return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
-  }
-  /**
-   * Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may have
-   * ended the session.
-   */
+  /** Also ends a lease whose session the broker may have ended (L-104). */
   look() {
-    if (this.state !== "held") return;
-    this.session.look();
-    if (this.session.engine.clock.now() >= this.deadline) this.lose("expired");
+    if (this.state === "held") this.session.look();
+    super.look();
   }
-  /**
-   * Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
-   * answers that it is gone (L-97). Without a ttl it uses that of the RENEW before it, which may still be under way.
-   */
-  async renew(ttlMs, signal) {
-    const before = this.#turn;
-    const turn = new Deferred();
-    this.#turn = turn.promise;
-    try {
-      await orAbort(before, signal);
-      await this.#renew(ttlMs ?? this.#ttlMs, signal);
-    } finally {
-      before.then(() => turn.resolve());
-    }
+  send(ttlMs, signal) {
+    return renew(this.session, this.key, this.token, ttlMs, signal);
   }
-  async #renew(ttlMs, signal) {
-    const { engine } = this.session;
-    const { route } = this.key;
-    signal.throwIfAborted();
-    const sent = engine.clock.now();
-    const before = this.deadline;
-    this.#expireAt(Math.min(before, expiry(sent, ttlMs)));
-    try {
-      const token = await renew(this.session, this.key, this.token, ttlMs, signal);
-      if (this.#isOver) return;
-      this.token = token;
-      this.#renewed(sent, ttlMs);
-      engine.event({ name: "fitz.lease.renewed", route });
-    } catch (error) {
-      const reason = lostBy(error);
-      if (reason !== void 0) this.lose(reason, error);
-      if (!this.#isOver) {
-        if (error instanceof FitzError && error.outcome === "rejected") this.#expireAt(before);
-        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
-        engine.event({ name: "fitz.lease.renew_failed", route, error });
-      }
-      throw error;
-    }
+  granted(token) {
+    this.token = token;
+    this.engine.event({ name: "fitz.lease.renewed", route: this.key.route });
   }
-  get #isOver() {
-    return this.state !== "held" || this.session.engine.clock.now() >= this.deadline;
+  failed(error) {
+    const reason = lostBy(error);
+    if (reason !== void 0) this.lose(reason, error);
+    if (!this.isOver) this.engine.event({ name: "fitz.lease.renew_failed", route: this.key.route, error });
+  }
+  expired() {
+    this.lose("expired");
   }
   /** Ends the lease once. False: it had ended. After true the key is still to be left. */
   #end(lost) {
-    if (this.state !== "held") return false;
-    this.state = lost === void 0 ? "released" : "lost";
-    this.lost = lost;
-    this.#stopExpiry();
-    this.#stopRenewal();
+    if (!this.stop(lost)) return false;
     this.#leases.held.delete(this);
     unseen.unregister(this);
     this.life.abort(lost ?? released);
-    if (lost !== void 0) this.session.engine.event({ name: "fitz.lease.lost", route: this.key.route, error: lost });
+    if (lost !== void 0) this.engine.event({ name: "fitz.lease.lost", route: this.key.route, error: lost });
     return true;
   }
   /** Ends a lease that others may hold from now on. */
   lose(reason, cause) {
-    const { engine } = this.session;
     if (!this.#end(leaseLost(this.key.route, reason, cause))) return;
     if (reason !== "expired" || cause !== void 0) return this.#leases.keys.leave(this.key);
-    engine.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {
-    }));
+    this.afterMargin(() => this.#free());
   }
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
   release(closed) {
@@ -4314,9 +4355,7 @@ var Lease = class {
   }
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs() {
-    this.#held.look();
-    const { clock } = this.#held.session.engine;
-    return this.#held.state === "held" ? this.#held.deadline - clock.now() : 0;
+    return this.#held.remainingMs;
   }
   /**
    * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
@@ -5327,7 +5366,8 @@ async function closeOnce(engine) {
   const session = engine.latest;
   const most = engine.limits.closeTimeoutMs / 2;
   if (session !== void 0) {
-    const confirmed = Promise.all([released2, confirm(engine)]);
+    const keys3 = engine.started("claims")?.close(closed);
+    const confirmed = Promise.all([released2, keys3, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
     await Promise.all([releaseLeases(session, most, closed), until(session, most, confirmed), flushed]);
   }
@@ -6208,7 +6248,8 @@ var Client = class {
   }
   /**
    * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
-   * offset or a message ID. It waits for other writers of its keyspaces and streams, at most for the request timeout.
+   * offset, a message ID or a counter's new value. It waits for other writers of its keyspaces and streams, at most for
+   * the request timeout.
    *
    * A rejected part fails the commit with the error of its own request, whose `part` is its index. After an error with
    * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
@@ -6294,16 +6335,16 @@ var Client = class {
   /**
    * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
    * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
-   * in line and no receive that waits, and then the leases are released. When the signal aborts, what still runs is
-   * given up.
+   * in line and no receive that waits, and then the leases and held keys are released. When the signal aborts, what
+   * still runs is given up.
    */
   async drain(options = {}) {
     await drain(this.engine, signalOf(options, this.engine));
   }
   /**
-   * Releases the client's leases and its consumers' messages, flushes its outboxes if it is connected, and ends its
-   * subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can be
-   * called again; calls that are running fail with `conn.closed`.
+   * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
+   * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
+   * be called again; calls that are running fail with `conn.closed`.
    */
   close() {
     return close(this.engine);
@@ -6559,6 +6600,7 @@ var sessionsPath = "/v1/sessions";
 var sessionHoldingsPath = "/v1/sessions/holdings";
 var statusPath = "/v1/status";
 var streamsPath = "/v1/streams";
+var streamConsumersPath = "/v1/streams/consumers";
 var streamRecordsPath = "/v1/streams/records";
 var pageSessionPath = "/ws";
 
@@ -7902,7 +7944,7 @@ var ClientView = class extends View {
 var pollMs3 = 2e3;
 var tones = { running: "good", stopped: "bad", invalid: "bad" };
 var stateOf = ({ state, stale }) => stale && state !== "invalid" ? "stale" : state;
-var lagOf = ({ lag, lag_precision, stale }) => stale || lag_precision === "unknown" ? -1 : lag;
+var lagOf = ({ lag: lag2, lag_precision, stale }) => stale || lag_precision === "unknown" ? -1 : lag2;
 function pathOf({ role, kind, endpoint, queue: queue2 }) {
   const ends = [`${kind} ${endpoint}`, queue2.replace("queue://", "")];
   return kind === "" ? "\u2013" : (role === "sink" ? ends.reverse() : ends).join(" \u2192 ");
@@ -8002,6 +8044,66 @@ var ConnectorsView = class extends View {
     if (route !== "")
       location.assign(link("jobs", { route, state: dead > 0 ? "dead" : "", family: this.get("family") }));
   }
+};
+
+// src/views/consumers.ts
+var nearPercent = 75;
+var lag = ({ lag: lag2 }) => lag2;
+var isNear = ({ retention_percent }) => retention_percent >= nearPercent;
+var isBlocked = ({ state }) => state === "queue_full" || state === "corrupt";
+var stateColumn = {
+  name: "state",
+  title: "State",
+  width: "6.6rem",
+  value: ({ state }) => state.replace("_", " "),
+  draw(text, consumer) {
+    if (consumer.state === "reading") return [text];
+    const mark = badge(isBlocked(consumer) ? "bad" : "plain", text);
+    mark.title = printable2(consumer.reason ?? "");
+    return [mark];
+  },
+  compare: (a, b) => a.stopped_seconds - b.stopped_seconds
+};
+var retentionColumn = {
+  ...numberColumn("retention", "Retention", ({ retention_percent }) => retention_percent, percent),
+  width: "5.4rem",
+  draw: (text, consumer) => [isNear(consumer) ? badge("bad", text) : text]
+};
+function percent(n) {
+  return `${n}%`;
+}
+var consumers = {
+  name: "consumers",
+  path: streamConsumersPath,
+  items: "consumers",
+  parameter: "selector",
+  grammar: queueRoutes,
+  everyMs: 1e3,
+  empty: "This family has no stream consumers here.",
+  route: ({ queue: queue2 }) => queue2,
+  columns: [
+    {
+      ...codeColumn("from", "From", ({ selector }) => printable2(selector)),
+      width: "1.4fr",
+      lead: false,
+      minor: true
+    },
+    stateColumn,
+    { ...barColumn("lag", "Lag", lag), width: "0.9fr" },
+    { ...numberColumn("unread", "Unread", ({ unread }) => unread), width: "4.8rem", minor: true },
+    { ...numberColumn("jobs", "Unfinished", ({ unfinished }) => unfinished), width: "5.6rem", minor: true },
+    retentionColumn,
+    { ...alarmColumn("removed", "Removed", ({ removed }) => removed), width: "4.8rem", minor: true }
+  ],
+  figures: {
+    Consumers: { of: () => 1 },
+    Lag: { of: lag },
+    "Near retention": { of: (consumer) => Number(isNear(consumer)), alarming: true },
+    "Removed unread": { of: ({ removed }) => removed, alarming: true }
+  },
+  derive: () => ({}),
+  bar: lag,
+  opens: ({ route }, family) => link("jobs", { route, family })
 };
 
 // src/content.ts
@@ -8328,7 +8430,7 @@ function editPolicy(subject, policy, save) {
 
 // src/views/delivery.ts
 function holds(queue2) {
-  const { gate, ready, consumers, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
+  const { gate, ready, consumers: consumers2, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
   const found = [];
   if (gate === "paused") {
     found.push({ tone: "wait", label: "paused", text: "Nothing is delivered until the queue is resumed." });
@@ -8340,7 +8442,7 @@ function holds(queue2) {
   } else if (gate === "failover") {
     found.push({ tone: "wait", label: "failover", text: "Its groups wait a few seconds for handlers to stop." });
   }
-  if (ready > 0 && consumers === 0 && gate !== "paused") {
+  if (ready > 0 && consumers2 === 0 && gate !== "paused") {
     found.push({ tone: "bad", label: "no consumer", text: "Jobs are ready, but no client waits for one or has one." });
   }
   if (blocked > 0) {
@@ -8437,7 +8539,7 @@ var queues = {
     { ...column("oldest", "Oldest", "3.6rem", (queue2) => queue2.oldest_seconds), value: oldest },
     { ...column("in", "In/s", "3.2rem", ({ inRate = 0 }) => inRate), minor: true },
     { ...column("out", "Out/s", "3.2rem", ({ outRate = 0 }) => outRate), minor: true },
-    column("consumers", "Consumers", "4.8rem", ({ consumers }) => consumers)
+    column("consumers", "Consumers", "4.8rem", ({ consumers: consumers2 }) => consumers2)
   ],
   figures: {
     Queues: { of: () => 1 },
@@ -8585,7 +8687,7 @@ var JobsView = class extends ContentView {
   #showQueue(state) {
     const queue2 = this.#queue;
     const { ready = 0, delayed = 0, blocked = 0, reserved = 0, dead = 0 } = queue2 ?? {};
-    const { consumers = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
+    const { consumers: consumers2 = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
     const all = ready + delayed + blocked + reserved + dead;
     const counts = { "": all, ready, delayed, blocked, reserved, dead };
     for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
@@ -8597,7 +8699,7 @@ var JobsView = class extends ContentView {
     this.#control.show(queue2);
     this.figure("In per second", count(inRate));
     this.figure("Out per second", count(outRate));
-    this.figure("Consumers", count(consumers), consumers === 0 && ready > 0 && queue2?.gate !== "paused");
+    this.figure("Consumers", count(consumers2), consumers2 === 0 && ready > 0 && queue2?.gate !== "paused");
     this.figure("Oldest ready job", queue2 ? oldest(queue2) : "\u2013");
   }
   describe(job) {
@@ -9213,7 +9315,7 @@ function nodeTable(parent) {
         numeric: true,
         value: known(({ free_bytes }) => size(free_bytes))
       },
-      { name: "lag", title: "Lag in entries", width: "6rem", numeric: true, value: ({ lag }) => count(lag) }
+      { name: "lag", title: "Lag in entries", width: "6rem", numeric: true, value: ({ lag: lag2 }) => count(lag2) }
     ],
     order: (a, b) => a.key < b.key ? -1 : Number(a.key > b.key),
     activate: () => {
@@ -9232,6 +9334,8 @@ var verdicts = { ok: "Healthy", warning: "Needs attention", critical: "Critical"
 var remedies = {
   dead_letters: ["Show the queues", link("queues", { sort: "-dead" })],
   failing_jobs: ["Show the failing queues", link("queues", { sort: "-failing" })],
+  unread_records: ["Show the consumers", link("consumers", { sort: "-retention" })],
+  stopped_consumers: ["Show the stopped consumers", link("consumers", { sort: "-state" })],
   slow_clients: ["Show the clients", link("clients")]
 };
 var share = ({ used, limit }) => used / limit;
@@ -9499,6 +9603,7 @@ var views = [
   new ListingView(connection, schedules),
   new ListingView(connection, streams),
   new RecordsView(connection),
+  new ListingView(connection, consumers),
   new ListingView(connection, keyspaces),
   new KeysView(connection),
   new ListingView(connection, rpc),
