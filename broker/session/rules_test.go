@@ -321,7 +321,7 @@ func TestClientHelloWithoutLifecycle(t *testing.T) {
 	run(t, nil, func(t *testing.T, _ *world, dial func() *rawclient.Client) {
 		client := dial()
 		client.Connect()
-		client.Send(clientHello(uint32(wire.CapLiveInventory) | 1<<30)(t))
+		client.Send(clientHello(uint32(wire.CapLiveInventory) | 1<<15)(t))
 		client.Send(rawclient.Record(wire.TypePing, codec.AppendU64(nil, 1)))
 		client.ExpectClose(wire.CloseBadControlRecord)
 	})
