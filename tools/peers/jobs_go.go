@@ -85,8 +85,13 @@ func natsGoWorker(b *bench, s *server) (worker, error) {
 }
 
 func publishAll(ctx context.Context, js jetstream.JetStream, t task) error {
+	return publishTo(ctx, js, t, func(int) string { return stockName })
+}
+
+// publishTo publishes each record of a task to the subject of its number.
+func publishTo(ctx context.Context, js jetstream.JetStream, t task, subject func(number int) string) error {
 	return sendBatches(ctx, t, func(first, n int) error {
-		acks, err := many(n, func(i int) (jetstream.PubAckFuture, error) { return js.PublishAsync(stockName, record(first+i)) })
+		acks, err := many(n, func(i int) (jetstream.PubAckFuture, error) { return js.PublishAsync(subject(first+i), record(first+i)) })
 		for _, ack := range acks {
 			select {
 			case <-ack.Ok():

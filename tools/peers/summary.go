@@ -33,6 +33,7 @@ var domains = map[string][]workload{
 		{"kv-three", "put in a transaction"},
 		{"kv-read", "get"},
 		{"kv-get", "get in a transaction"},
+		{"kv-watch", "changes to 100 watchers, Go SDK"},
 		{"body-kv-4k body-kv-4k-nats", "put and get 4 kB, Go SDK"},
 		{"body-kv-100k body-kv-100k-nats", "put and get 100 kB, Go SDK"},
 		{"body-kv-1m body-kv-1m-nats", "put and get 1 MB, Go SDK"},
@@ -60,6 +61,8 @@ var domains = map[string][]workload{
 		{"stream-one-log", "append to one stream, Go SDK"},
 		{"stream-xadd-100 stream-batch", "append in batches of 100, 1 client"},
 		{"stream-read", "read in order, 1 client"},
+		{"consumer-none", "consume, unordered, Go SDK"},
+		{"consumer-ordered", "consume 64 ordered streams, Go SDK"},
 		{"follow-busy", "append-to-follower p99"},
 	},
 	"attachment": {

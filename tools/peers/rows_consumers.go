@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// consumedStreams is the number of streams over which a consumer's records are spread.
+const consumedStreams = 64
+
+func consumerRows() []row {
+	consume := task{Do: consumeJobs, Jobs: 2_000, Concurrency: crowd}
+	consumer := func(name, work string, ordered bool) row {
+		return row{
+			claim: claim{
+				Name: name, Work: work, Peer: "nats.go, fsync", Operation: "record", Durable: true, Target: 1,
+				NoRelease: "it has no stream consumers",
+			},
+			sdk:  true,
+			ours: consume.on(fitzServer, fitzConsumer(ordered)),
+			peer: consume.on(flushing+jetStreamServer, jetConsumer(ordered)),
+		}
+	}
+	return []row{
+		consumer("consumer-none", "Go SDK, stream consumer, 64 at once", false),
+		consumer("consumer-ordered", "Go SDK, stream consumer, 64 ordered streams", true),
+	}
+}
+
+// A recordTally counts the records that handlers get, and verifies the order within each stream.
+type recordTally struct {
+	want    int
+	ordered bool
+	done    chan error
+
+	mu      sync.Mutex
+	handled int
+	next    map[string]uint64 // by stream, the lowest offset that may follow
+}
+
+func newRecordTally(want int, ordered bool) *recordTally {
+	return &recordTally{want: want, ordered: ordered, done: make(chan error, want+1), next: map[string]uint64{}}
+}
+
+func (t *recordTally) note(stream string, offset uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.handled++
+	if t.ordered && offset < t.next[stream] {
+		t.done <- fmt.Errorf("record %d of %s is out of order", offset, stream)
+	} else if t.handled == t.want {
+		t.done <- nil
+	}
+	t.next[stream] = offset + 1
+}
+
+// fitzConsumer fills new streams for each round, so that the round includes making the jobs.
+func fitzConsumer(ordered bool) jobsSide {
+	return func(b *bench, s *server) (worker, backlog, error) {
+		client, err := b.connectSDK(s)
+		if err != nil {
+			return worker{}, backlog{}, err
+		}
+		var area, queue string
+		var rounds int
+		fill := func(send task) error {
+			rounds++
+			area, queue = fmt.Sprintf("stream://bench/round-%d/", rounds), queueRoute(fmt.Sprint("round-", rounds))
+			send.Batch = min(send.Batch, (send.Jobs+consumedStreams-1)/consumedStreams)
+			var batches atomic.Int64
+			return sendBatches(b.ctx, send, func(first, n int) error {
+				entries := make([]fitz.StreamEntry, n)
+				for i := range entries {
+					entries[i].Body = record(first + i)
+				}
+				_, err := client.Stream().Append(b.ctx, fmt.Sprint(area, batches.Add(1)%consumedStreams), nil, entries...)
+				return err
+			})
+		}
+		expect := func(records int) error {
+			info, err := client.Stream().ConsumerInfo(b.ctx, queue, nil)
+			return errors.Join(err, expectCount("records of lag", int(info.Lag), records))
+		}
+		run := func(t task) error { return consumeStreams(b.ctx, client, area+"*", queue, t, ordered) }
+		return worker{run: run}, backlog{fill: fill, expect: expect}, nil
+	}
+}
+
+func consumeStreams(ctx context.Context, client *fitz.Client, selector, queue string, t task, ordered bool) error {
+	options := &fitz.StreamConsumeOptions{Order: fitz.StreamConsumerOrderNone, Concurrency: t.Concurrency}
+	if ordered {
+		options.Order = fitz.StreamConsumerOrderStream
+	}
+	tally := newRecordTally(t.Jobs, ordered)
+	consumer, err := client.Stream().Consume(ctx, selector, queue, func(_ context.Context, m *fitz.QueueMessage) error {
+		offset, err := strconv.ParseUint(m.Headers["fitz-offset"], 10, 64)
+		if err == nil {
+			tally.note(m.Headers["fitz-stream"], offset)
+		}
+		return err
+	}, options)
+	if err != nil {
+		return err
+	}
+	return errors.Join(collect(ctx, tally.done, 1), consumer.Drain(ctx))
+}
+
+// jetConsumer has one subject for each of Fitz's streams. JetStream keeps the order of a subject
+// with a consumer of its own that has one unacknowledged message.
+func jetConsumer(ordered bool) jobsSide {
+	return func(b *bench, s *server) (worker, backlog, error) {
+		js, err := b.connectJetStream(s)
+		if err != nil {
+			return worker{}, backlog{}, err
+		}
+		var consumers []jetstream.Consumer
+		var rounds int
+		fill := func(send task) (err error) {
+			rounds++
+			consumers, err = fillJetSubjects(b.ctx, js, fmt.Sprint("round-", rounds), send, ordered)
+			return err
+		}
+		expect := func(records int) error {
+			return await("JetStream's acknowledgements", func() (bool, error) {
+				lag := 0
+				for _, c := range consumers {
+					info, err := c.Info(b.ctx)
+					if err != nil {
+						return false, err
+					}
+					lag += int(info.NumPending) + info.NumAckPending
+				}
+				return lag == records, nil
+			})
+		}
+		run := func(t task) error {
+			if ordered {
+				return errors.Join(acknowledgeInOrder(b.ctx, consumers, t), js.Conn().Flush())
+			}
+			return errors.Join(acknowledgeAll(b.ctx, consumers[0], t), js.Conn().Flush())
+		}
+		return worker{run: run}, backlog{fill: fill, expect: expect}, nil
+	}
+}
+
+// fillJetSubjects creates a stream with its records and its durable consumers.
+func fillJetSubjects(ctx context.Context, js jetstream.JetStream, name string, send task, ordered bool) ([]jetstream.Consumer, error) {
+	stream, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: name, Subjects: []string{name + ".*"}})
+	if err != nil {
+		return nil, err
+	}
+	subject := func(number int) string { return fmt.Sprint(name, ".", number%consumedStreams) }
+	if err := publishTo(ctx, js, send, subject); err != nil {
+		return nil, err
+	}
+	if !ordered {
+		consumer, err := stream.CreateConsumer(ctx, jetstream.ConsumerConfig{Durable: workerGroup})
+		return []jetstream.Consumer{consumer}, err
+	}
+	return many(consumedStreams, func(i int) (jetstream.Consumer, error) {
+		return stream.CreateConsumer(ctx, jetstream.ConsumerConfig{Durable: fmt.Sprint(workerGroup, i), FilterSubject: subject(i), MaxAckPending: 1})
+	})
+}
+
+func acknowledgeInOrder(ctx context.Context, consumers []jetstream.Consumer, t task) error {
+	tally := newRecordTally(t.Jobs, true)
+	for _, c := range consumers {
+		subscription, err := c.Consume(func(m jetstream.Msg) {
+			metadata, err := m.Metadata()
+			if err = errors.Join(err, m.Ack()); err != nil {
+				tally.done <- err
+				return
+			}
+			tally.note(m.Subject(), metadata.Sequence.Stream)
+		})
+		if err != nil {
+			return err
+		}
+		defer subscription.Stop()
+	}
+	return collect(ctx, tally.done, 1)
+}
