@@ -40,6 +40,17 @@ async def increment(kv: fitzwire.KvClient, route: str, key: str) -> int:
     return count
 
 
+async def count_request(kv: fitzwire.KvClient, user: str) -> int:
+    return await kv.increment("kv://acme/counters/api", user, 1, ttl=60)
+
+
+async def lead(client: fitzwire.Client) -> None:
+    cluster = "kv://acme/billing/cluster"
+    async with client.kv.hold(cluster, "leader", "node-1", ttl=30) as held:  # cancelled when the key is lost
+        await client.commit(fitzwire.Commit().check(cluster, "leader", held.version).put(cluster, "plan", "monthly"))
+        print("node-1 wrote the plan")
+
+
 async def page(kv: fitzwire.KvClient, prefix: str, start: str, size: int) -> tuple[list[str], str | None]:
     """Returns keys from start on, and the start of the next page, if there is one."""
     keys: list[str] = []
@@ -68,6 +79,8 @@ async def main() -> None:
             print("green to red:", "true" if swapped else "false")
         for _ in range(3):
             print("visits:", await increment(client.kv, "kv://acme/counters/web", "visits"))
+        print("requests in this minute:", await count_request(client.kv, "mia"))
+        await lead(client)
         await list_users(client.kv)
 
 

@@ -33,12 +33,14 @@ async def project(client: fitzwire.Client) -> None:
         break  # a service would follow for ever
 
 
-async def replay(client: fitzwire.Client) -> None:
-    """Makes a message of every record of one type."""
-    reader = client.stream.read("stream://acme/shop/*", types=["ordered"])
-    async for record in reader:
-        await client.queue.send(INVOICES, record.body)
-    print("replayed up to position", reader.position)
+async def start_invoicing(client: fitzwire.Client) -> fitzwire.QueueConsumer:
+    async def invoice(message: fitzwire.QueueMessage) -> None:
+        # An exception retries the job, and its stream waits.
+        print(f"invoice for {message.body.decode()}, offset {message.headers['fitz-offset']}")
+
+    return await client.stream.consume(
+        "stream://acme/shop/*", "queue://acme/shop/invoices", invoice, types=["ordered"], concurrency=8
+    )
 
 
 async def main() -> None:
@@ -47,10 +49,10 @@ async def main() -> None:
             await order(client, item)
         for _ in range(2):  # the second time goes on where the first has ended
             await project(client)
-        await replay(client)
-        for message in await client.queue.receive(INVOICES, count=10):
-            print("invoice for", message.body.decode())
-            await message.complete()
+        consumer = await start_invoicing(client)
+        while (await client.stream.consumer_info(INVOICES)).lag:  # a service would call client.run_until_signal
+            await asyncio.sleep(0.01)
+        await consumer.drain()
 
 
 if __name__ == "__main__":

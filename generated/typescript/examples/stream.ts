@@ -4,7 +4,7 @@
 import { connect } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { kv } from '@fitzwire/client/kv';
-import { queue } from '@fitzwire/client/queue';
+import type { QueueConsumer, QueueMessage } from '@fitzwire/client/queue';
 import { stream } from '@fitzwire/client/stream';
 
 const state = 'kv://acme/shop/state';
@@ -35,19 +35,19 @@ async function project(records: number): Promise<void> {
   }
 }
 
-/** Makes a message of every record of one type. */
-async function replay(): Promise<void> {
-  const reader = stream(client).read('stream://acme/shop/*', { types: ['ordered'] });
-  for await (const { body } of reader) await queue(client).send(invoices, body);
-  console.log(`replayed up to position ${reader.position}`);
+function startInvoicing(): Promise<QueueConsumer> {
+  const invoice = async ({ body, headers }: QueueMessage) => {
+    console.log(`invoice for ${text.decode(body)}, offset ${headers['fitz-offset']}`);
+  }; // throwing retries the job, and its stream waits
+  const options = { types: ['ordered'], concurrency: 8 };
+  return stream(client).consume('stream://acme/shop/*', 'queue://acme/shop/invoices', invoice, options);
 }
 
 await order('tea');
 await order('milk');
 await project(1);
 await project(1); // goes on where the first has ended
-await replay();
-for (const message of await queue(client).receive(invoices, { count: 10 })) {
-  console.log('invoice for', text.decode(message.body));
-  await message.complete();
-}
+const consumer = await startInvoicing();
+// A service would call client.runUntilSignal.
+while ((await stream(client).consumerInfo(invoices)).lag > 0) await new Promise((resolve) => setTimeout(resolve, 10));
+await consumer.drain();

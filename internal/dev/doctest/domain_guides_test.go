@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"regexp"
@@ -29,7 +30,8 @@ var domainGuides = map[string]string{
 // links to, apart from indentation.
 func TestGuidesShowEveryLanguage(t *testing.T) {
 	sdks := map[string]string{"go": "go", "ts": "typescript", "python": "python", "rust": "rust", "csharp": "dotnet"}
-	for _, guide := range domainGuides {
+	sharingExamples := []string{"docs/guides/held-keys.md", "docs/guides/stream-consumers.md"}
+	for _, guide := range slices.AppendSeq(sharingExamples, maps.Values(domainGuides)) {
 		for language, sdk := range sdks {
 			checkSnippets(t, guide, language, sdk)
 		}

@@ -1,5 +1,6 @@
 // The patterns of docs/guides/kv.md.
 import { connect, KvVersionConflictError } from '@fitzwire/client';
+import { Commit } from '@fitzwire/client/commit';
 import { kv } from '@fitzwire/client/kv';
 
 const text = new TextDecoder();
@@ -38,6 +39,17 @@ function increment(route: string, key: string): Promise<number> {
   });
 }
 
+function countRequest(user: string): Promise<bigint> {
+  return store.increment('kv://acme/counters/api', user, 1n, { ttlMs: 60_000 });
+}
+
+async function lead(cluster: string): Promise<void> {
+  await using held = await store.hold(cluster, 'leader', 'node-1', 30_000);
+  const commit = new Commit().check(cluster, 'leader', held.version).put(cluster, 'plan', 'monthly');
+  await client.commit(commit, { signal: held.signal }); // aborted when the key is lost
+  console.log('node-1 wrote the plan');
+}
+
 /** Returns keys from start on, and the start of the next page, unless this is the last one. */
 async function page(route: string, prefix: string, start: string, size: number) {
   const keys: string[] = [];
@@ -63,4 +75,6 @@ const config = 'kv://acme/config/web';
 await configure(config);
 for (let i = 0; i < 2; i++) console.log(`green to red: ${await compareAndSet(config, 'theme/colour', 'green', 'red')}`);
 for (let i = 0; i < 3; i++) console.log(`visits: ${await increment('kv://acme/counters/web', 'visits')}`);
+console.log(`requests in this minute: ${await countRequest('mia')}`);
+await lead('kv://acme/billing/cluster');
 await listUsers('kv://acme/shop/users');

@@ -21,7 +21,21 @@ internal static class Kv
         {
             Console.WriteLine($"visits: {await IncrementAsync(client.Kv, "kv://acme/counters/web", "visits")}");
         }
+        Console.WriteLine($"requests in this minute: {await CountRequestAsync(client.Kv, "mia")}");
+        await LeadAsync(client);
         await ListUsersAsync(client.Kv);
+    }
+
+    private static Task<long> CountRequestAsync(KvClient kv, string user) =>
+        kv.IncrementAsync("kv://acme/counters/api", user, 1, new() { Ttl = TimeSpan.FromMinutes(1) });
+
+    private static async Task LeadAsync(FitzClient client)
+    {
+        const string Cluster = "kv://acme/billing/cluster";
+        await using HeldKey held = await client.Kv.HoldAsync(Cluster, "leader", "node-1", TimeSpan.FromSeconds(30));
+        Commit commit = new Commit().Check(Cluster, "leader", held.Version).Put(Cluster, "plan", "monthly");
+        await client.CommitAsync(commit, cancellationToken: held.LostToken); // cancelled when the key is lost
+        Console.WriteLine("node-1 wrote the plan");
     }
 
     private static async Task ConfigureAsync(KvClient kv)

@@ -16,12 +16,10 @@ internal static class Streams
         await OrderAsync(client, "milk");
         await ProjectAsync(client, 1);
         await ProjectAsync(client, 1); // goes on where the first has ended
-        await ReplayAsync(client);
-        foreach (QueueMessage message in await client.Queue.ReceiveAsync(Invoices, new() { Count = 10 }))
-        {
-            Console.WriteLine($"invoice for {Text(message.Body)}");
-            await message.CompleteAsync();
-        }
+        QueueConsumer consumer = await StartInvoicingAsync(client);
+        // A service would call client.RunUntilSignalAsync.
+        while ((await client.Stream.ConsumerInfoAsync(Invoices)).Lag > 0) await Task.Delay(10);
+        await consumer.DrainAsync();
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
@@ -52,11 +50,10 @@ internal static class Streams
         }
     }
 
-    /// <summary>Makes a message of every record of one type.</summary>
-    private static async Task ReplayAsync(FitzClient client)
-    {
-        FitzStreamReader reader = client.Stream.Read("stream://acme/shop/*", new() { Types = ["ordered"] });
-        await foreach (StreamRecord record in reader) await client.Queue.SendAsync(Invoices, record.Body);
-        Console.WriteLine($"replayed up to position {reader.Position}");
-    }
+    private static Task<QueueConsumer> StartInvoicingAsync(FitzClient client) =>
+        client.Stream.ConsumeAsync("stream://acme/shop/*", "queue://acme/shop/invoices", (job, _) =>
+        {
+            Console.WriteLine($"invoice for {Text(job.Body)}, offset {job.Headers["fitz-offset"]}");
+            return Task.CompletedTask; // throwing retries the job, and its stream waits
+        }, new() { Types = ["ordered"], Concurrency = 8 });
 }

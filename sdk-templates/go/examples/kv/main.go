@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"strconv"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -42,7 +43,37 @@ func run(ctx context.Context, client *fitz.Client) error {
 		}
 		fmt.Println("visits:", visits)
 	}
+	requests, err := countRequest(ctx, kv, "mia")
+	if err != nil {
+		return err
+	}
+	fmt.Println("requests in this minute:", requests)
+	if err := lead(ctx, client); err != nil {
+		return err
+	}
 	return listUsers(ctx, kv)
+}
+
+func countRequest(ctx context.Context, kv *fitz.KVClient, user string) (int64, error) {
+	return kv.Increment(ctx, "kv://acme/counters/api", user, 1, &fitz.KVIncrementOptions{TTL: time.Minute})
+}
+
+func lead(ctx context.Context, client *fitz.Client) (err error) {
+	const cluster = "kv://acme/billing/cluster"
+	held, err := client.KV().Hold(ctx, cluster, "leader", []byte("node-1"), 30*time.Second, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, held.Release(context.WithoutCancel(ctx))) }()
+	leading, stop := held.Context(ctx) // cancelled when the key is lost
+	defer stop()
+	var commit fitz.Commit
+	commit.Check(cluster, "leader", held.Version()).Put(cluster, "plan", []byte("monthly"), nil)
+	if _, err := client.Commit(leading, &commit); err != nil {
+		return err
+	}
+	fmt.Println("node-1 wrote the plan")
+	return nil
 }
 
 func configure(ctx context.Context, kv *fitz.KVClient) error {

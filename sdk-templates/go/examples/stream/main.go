@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"strconv"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -33,20 +34,20 @@ func run(ctx context.Context, client *fitz.Client) error {
 			return err
 		}
 	}
-	if err := replay(ctx, client); err != nil {
-		return err
-	}
-	messages, err := client.Queue().Receive(ctx, "queue://acme/shop/invoices", &fitz.ReceiveOptions{Count: 10})
+	consumer, err := startInvoicing(ctx, client)
 	if err != nil {
 		return err
 	}
-	for _, m := range messages {
-		fmt.Printf("invoice for %s\n", m.Body)
-		if err := m.Complete(ctx); err != nil {
+	for { // a service would call client.RunUntilSignal
+		info, err := client.Stream().ConsumerInfo(ctx, "queue://acme/shop/invoices", nil)
+		if err != nil {
 			return err
 		}
+		if info.Lag == 0 {
+			return consumer.Drain(ctx)
+		}
+		time.Sleep(10 * time.Millisecond)
 	}
-	return nil
 }
 
 // order changes the state and records the event, both or neither.
@@ -91,17 +92,11 @@ func project(ctx context.Context, client *fitz.Client, records int) error {
 	return nil
 }
 
-// replay enqueues every record of one type.
-func replay(ctx context.Context, client *fitz.Client) error {
-	reader := client.Stream().Read("stream://acme/shop/*", &fitz.ReadOptions{Types: []string{"ordered"}})
-	for record, err := range reader.All(ctx) {
-		if err != nil {
-			return err
-		}
-		if _, err := client.Queue().Send(ctx, "queue://acme/shop/invoices", record.Body, nil); err != nil {
-			return err
-		}
+func startInvoicing(ctx context.Context, client *fitz.Client) (*fitz.QueueConsumer, error) {
+	invoice := func(_ context.Context, m *fitz.QueueMessage) error {
+		fmt.Printf("invoice for %s, offset %s\n", m.Body, m.Headers["fitz-offset"])
+		return nil // an error retries the job, and its stream waits
 	}
-	fmt.Println("replayed up to position", reader.Position())
-	return nil
+	options := &fitz.StreamConsumeOptions{Types: []string{"ordered"}, Concurrency: 8}
+	return client.Stream().Consume(ctx, "stream://acme/shop/*", "queue://acme/shop/invoices", invoice, options)
 }

@@ -1,13 +1,19 @@
 //! The patterns of docs/guides/kv.md.
 
-use fitzwire::{Code, KvClient, ScanOptions, SetOptions, WriteOptions};
+use std::time::Duration;
+
+use fitzwire::{
+    Client, Code, Commit, CommitPutOptions, HoldOptions, KvClient, KvIncrementOptions, ScanOptions, SetOptions,
+    WriteOptions,
+};
 
 use crate::{Result, number, text};
 
 const CONFIG: &str = "kv://acme/config/web";
 const USERS: &str = "kv://acme/shop/users";
 
-pub async fn run(kv: &KvClient) -> Result {
+pub async fn run(client: &Client) -> Result {
+    let kv = client.kv();
     configure(kv).await?;
     for _ in 0..2 {
         println!("green to red: {}", compare_and_set(kv, CONFIG, "theme/colour", "green", "red").await?);
@@ -15,7 +21,27 @@ pub async fn run(kv: &KvClient) -> Result {
     for _ in 0..3 {
         println!("visits: {}", increment(kv, "kv://acme/counters/web", "visits").await?);
     }
+    println!("requests in this minute: {}", count_request(kv, "mia").await?);
+    lead(client).await?;
     list_users(kv).await
+}
+
+async fn count_request(kv: &KvClient, user: &str) -> Result<i64> {
+    let options = KvIncrementOptions::default().ttl(Duration::from_secs(60));
+    Ok(kv.increment("kv://acme/counters/api", user, 1, options).await?)
+}
+
+async fn lead(client: &Client) -> Result {
+    let cluster = "kv://acme/billing/cluster";
+    let held = client.kv().hold(cluster, "leader", "node-1", Duration::from_secs(30), HoldOptions::default()).await?;
+    let fenced = Commit::new().check(cluster, "leader", held.version());
+    let commit = fenced.put(cluster, "plan", "monthly", CommitPutOptions::default());
+    tokio::select! {
+        written = client.commit(&commit) => written?,
+        Some(lost) = held.ended() => return Err(lost.into()),
+    };
+    println!("node-1 wrote the plan");
+    Ok(held.release().await?)
 }
 
 async fn configure(kv: &KvClient) -> Result {

@@ -19,7 +19,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error + Send + 
 async fn main() -> Result {
     let client = fitzwire::connect("").await?;
     match std::env::args().nth(1).as_deref() {
-        Some("kv") => kv::run(client.kv()).await?,
+        Some("kv") => kv::run(&client).await?,
         Some("queue") => queue::run(&client).await?,
         Some("stream") => stream::run(&client).await?,
         Some("schedule") => schedule::run(&client).await?,

@@ -1,7 +1,10 @@
 //! The patterns of docs/guides/streams.md.
 
+use std::time::Duration;
+
 use fitzwire::{
-    Client, Commit, CommitAppendOptions, CommitPutOptions, ReadOptions, ReceiveOptions, SendOptions, StreamEntry,
+    Client, Commit, CommitAppendOptions, CommitPutOptions, QueueConsumer, QueueMessage, ReadOptions,
+    StreamConsumeOptions, StreamConsumerInfoOptions, StreamEntry,
 };
 
 use crate::{Result, number, text};
@@ -18,12 +21,12 @@ pub async fn run(client: &Client) -> Result {
     for _ in 0..2 {
         project(client).await?; // the second time goes on where the first has ended
     }
-    replay(client).await?;
-    for message in client.queue().receive(INVOICES, ReceiveOptions::default().count(10)).await? {
-        println!("invoice for {}", text(&message.body));
-        message.complete().await?;
+    let consumer = start_invoicing(client).await?;
+    // A service would call client.run_until_signal.
+    while client.stream().consumer_info(INVOICES, StreamConsumerInfoOptions::default()).await?.lag > 0 {
+        tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    Ok(())
+    Ok(consumer.drain().await?)
 }
 
 /// Changes the state and appends its event, both or neither.
@@ -52,12 +55,11 @@ async fn project(client: &Client) -> Result {
     Ok(())
 }
 
-/// Makes a message of every record of one type.
-async fn replay(client: &Client) -> Result {
-    let mut records = client.stream().read("stream://acme/shop/*", ReadOptions::default().types(["ordered"]));
-    while let Some(record) = records.next().await {
-        client.queue().send(INVOICES, record?.body, SendOptions::default()).await?;
-    }
-    println!("replayed up to position {}", records.position());
-    Ok(())
+async fn start_invoicing(client: &Client) -> Result<QueueConsumer> {
+    let invoice = |message: QueueMessage| async move {
+        println!("invoice for {}, offset {}", text(&message.body), message.headers["fitz-offset"]);
+        Ok(()) // an error retries the job, and its stream waits
+    };
+    let options = StreamConsumeOptions::default().types(["ordered"]).concurrency(8);
+    Ok(client.stream().consume("stream://acme/shop/*", "queue://acme/shop/invoices", invoice, options).await?)
 }
