@@ -37,7 +37,7 @@ type family struct {
 type workload struct {
 	families []*family
 	fired    time.Time // the minute of the only occurrence
-	files    []string  // the facts of fileFamilies, with those of job control and revocations
+	files    []string  // the facts of fileFamilies, with those of controlFamily
 }
 
 func newWorkload() *workload {
@@ -61,7 +61,7 @@ func (w *workload) each(s site, part func(*family)) {
 
 // finish runs the second half of the workload, and leaves work in flight.
 func (w *workload) finish(s site) {
-	w.files = slices.Concat(w.files, writeFiles(s, fileFamilies[1]), writeControl(s), writeRevocations(s))
+	w.files = slices.Concat(w.files, writeFiles(s, fileFamilies[1]), writeControl(s), writeSharing(s), writeRevocations(s))
 	w.each(s, (*family).writeSecond)
 	w.awaitOccurrence(s)
 	w.each(s, (*family).leaveInFlight)
