@@ -4667,6 +4667,93 @@
     put: |-
       FailOnRemoved: o.FailOnRemoved && !fault("sdk.stream-removed-is-no-error"),
 
+- id: sdk.watch-scans-for-every-change
+  side: sdk
+  breaks: [K-37]
+  what: scans the prefix after every reply of CHANGES
+  killed_by: [KV-SDK-CHANGES]
+  edits:
+  - file: generated/go/fitz/kv_watch.go
+    find: |-
+      if reply.Reset || w.view == nil {
+    put: |-
+      if reply.Reset || w.view == nil || fault("sdk.watch-scans-for-every-change") {
+
+- id: sdk.watch-ignores-reset
+  side: sdk
+  breaks: [K-37]
+  what: does not scan after a reset
+  killed_by: [KV-SDK-CHANGES-RESET]
+  edits:
+  - file: generated/go/fitz/kv_watch.go
+    find: |-
+      request.Cursor = reply.Cursor
+    put: |-
+      request.Cursor = reply.Cursor
+      reply.Reset = reply.Reset && !fault("sdk.watch-ignores-reset")
+
+- id: sdk.get-many-without-snapshot
+  side: sdk
+  breaks: [K-38]
+  what: reads each page of get_many from the present data
+  killed_by: [KV-SDK-MANY]
+  edits:
+  - file: generated/go/fitz/kv_many.go
+    find: |-
+      request.Tx, request.HasTx = tx.id, true
+    put: |-
+      request.Tx, request.HasTx = tx.id, !fault("sdk.get-many-without-snapshot")
+
+- id: sdk.cancelled-hold-stays
+  side: sdk
+  breaks: [K-39]
+  what: does not release a key that was granted to a cancelled call
+  killed_by: [KV-SDK-HOLD-CANCEL]
+  edits:
+  - file: generated/go/fitz/kv_hold.go
+    find: |-
+      case a.maybeHeld:
+    put: |-
+      case a.maybeHeld && !fault("sdk.cancelled-hold-stays"):
+
+- id: sdk.record-without-type
+  side: sdk
+  breaks: [S-66]
+  what: drops a record's type
+  killed_by: [STREAM-SDK-HEADERS]
+  edits:
+  - file: generated/go/fitz/stream_reader.go
+    find: |-
+      Type: e.Discriminator,
+    put: |-
+      Type: map[bool]string{false: e.Discriminator}[fault("sdk.record-without-type")],
+
+- id: sdk.consume-without-filter
+  side: sdk
+  breaks: [S-95]
+  what: creates the consumer without its filter
+  killed_by: [STREAM-SDK-CONSUME]
+  edits:
+  - file: generated/go/fitz/queue_stream_consume.go
+    find: |-
+      Types: o.Types,
+    put: |-
+      Types: map[bool][]string{false: o.Types}[fault("sdk.consume-without-filter")],
+
+- id: sdk.request-without-headers
+  side: sdk
+  breaks: [P-47]
+  what: hides a call's headers from its handler
+  killed_by: [RPC-SDK-HEADERS]
+  edits:
+  - file: generated/go/fitz/rpc_worker.go
+    find: |-
+      r.Headers = mapHeaders(m.Headers)
+    put: |-
+      if !fault("sdk.request-without-headers") {
+      	r.Headers = mapHeaders(m.Headers)
+      }
+
 - id: sdk.schedule-list-one-page
   side: sdk
   breaks: [H-20]

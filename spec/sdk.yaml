@@ -97,6 +97,7 @@ telemetry:                          # what traces, metrics and events are called
     kv_insert: {name: kv.insert, doc: Set one key that is absent.}
     kv_delete: {name: kv.delete, doc: Remove one key.}
     kv_get_many: {name: kv.get_many, doc: Read several keys from one snapshot.}
+    kv_changes: {name: kv.changes, doc: Wait for changes of a watched prefix.}
     kv_hold: {name: kv.hold, doc: "Hold a key, including the time spent waiting."}
     kv_release: {name: kv.release, doc: Release a held key.}
     commit: {name: commit, doc: "Change keys, streams and queues, all or nothing."}
@@ -139,9 +140,9 @@ telemetry:                          # what traces, metrics and events are called
     connected: {name: fitz.connected, doc: A session was opened; the count is its number.}
     connection_lost: {name: fitz.connection_lost, doc: A session ended.}
     connect_failed: {name: fitz.connect_failed, doc: An attempt to connect failed; the count is how many in a row.}
-    lease_renewed: {name: fitz.lease.renewed, doc: A lease was renewed.}
+    lease_renewed: {name: fitz.lease.renewed, doc: A lease or a held key was renewed.}
     lease_renew_failed: {name: fitz.lease.renew_failed, doc: A renewal failed and is retried until the deadline.}
-    lease_lost: {name: fitz.lease.lost, doc: A lease was lost.}
+    lease_lost: {name: fitz.lease.lost, doc: A lease or a held key was lost.}
     lease_release_failed: {name: fitz.lease.release_failed, doc: "A lease ended locally, and the broker may not know."}
     lease_late_grant: {name: fitz.lease.late_grant, doc: A grant arrived for an abandoned request and is released.}
     lease_leaked: {name: fitz.lease.leaked, doc: "A lease is still held, but the program no longer references it."}

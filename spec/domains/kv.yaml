@@ -389,6 +389,7 @@ operations:
     idempotent: {by: [route, key, holder]}
     priority: true
     may_overtake: true
+    delays_drain: false
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_HOLD_LOST]
     envelope: coded
     clauses: [K-61]

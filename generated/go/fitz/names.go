@@ -292,6 +292,7 @@ const (
 	OpKVInsert             = "kv.insert"              // Set one key that is absent.
 	OpKVDelete             = "kv.delete"              // Remove one key.
 	OpKVGetMany            = "kv.get_many"            // Read several keys from one snapshot.
+	OpKVChanges            = "kv.changes"             // Wait for changes of a watched prefix.
 	OpKVHold               = "kv.hold"                // Hold a key, including the time spent waiting.
 	OpKVRelease            = "kv.release"             // Release a held key.
 	OpCommit               = "commit"                 // Change keys, streams and queues, all or nothing.
@@ -372,9 +373,9 @@ const (
 	EventConnected               = "fitz.connected"                 // A session was opened; the count is its number.
 	EventConnectionLost          = "fitz.connection_lost"           // A session ended.
 	EventConnectFailed           = "fitz.connect_failed"            // An attempt to connect failed; the count is how many in a row.
-	EventLeaseRenewed            = "fitz.lease.renewed"             // A lease was renewed.
+	EventLeaseRenewed            = "fitz.lease.renewed"             // A lease or a held key was renewed.
 	EventLeaseRenewFailed        = "fitz.lease.renew_failed"        // A renewal failed and is retried until the deadline.
-	EventLeaseLost               = "fitz.lease.lost"                // A lease was lost.
+	EventLeaseLost               = "fitz.lease.lost"                // A lease or a held key was lost.
 	EventLeaseReleaseFailed      = "fitz.lease.release_failed"      // A lease ended locally, and the broker may not know.
 	EventLeaseLateGrant          = "fitz.lease.late_grant"          // A grant arrived for an abandoned request and is released.
 	EventLeaseLeaked             = "fitz.lease.leaked"              // A lease is still held, but the program no longer references it.

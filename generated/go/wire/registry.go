@@ -467,7 +467,7 @@ func (t MessageType) WaitsForData() bool {
 // DelaysDrain reports whether a client that drains or leaves a session waits for the reply (W-67).
 func (t MessageType) DelaysDrain() bool {
 	switch t {
-	case TypeLeaseRenew, TypeQueueKeep:
+	case TypeLeaseRenew, TypeKVExtend, TypeQueueKeep:
 		return false
 	}
 	return true

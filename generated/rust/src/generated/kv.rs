@@ -1862,6 +1862,7 @@ impl Request for KvExtendRequest {
     const TRAITS: Traits = Traits {
         priority: true,
         may_overtake: true,
+        delays_drain: false,
         ..Traits::PLAIN
     };
 

@@ -121,6 +121,8 @@ pub mod operation {
     pub const KV_DELETE: &str = "kv.delete";
     /// Read several keys from one snapshot.
     pub const KV_GET_MANY: &str = "kv.get_many";
+    /// Wait for changes of a watched prefix.
+    pub const KV_CHANGES: &str = "kv.changes";
     /// Hold a key, including the time spent waiting.
     pub const KV_HOLD: &str = "kv.hold";
     /// Release a held key.
@@ -231,11 +233,11 @@ pub mod event {
     pub const CONNECTION_LOST: &str = "fitz.connection_lost";
     /// An attempt to connect failed; the count is how many in a row.
     pub const CONNECT_FAILED: &str = "fitz.connect_failed";
-    /// A lease was renewed.
+    /// A lease or a held key was renewed.
     pub const LEASE_RENEWED: &str = "fitz.lease.renewed";
     /// A renewal failed and is retried until the deadline.
     pub const LEASE_RENEW_FAILED: &str = "fitz.lease.renew_failed";
-    /// A lease was lost.
+    /// A lease or a held key was lost.
     pub const LEASE_LOST: &str = "fitz.lease.lost";
     /// A lease ended locally, and the broker may not know.
     pub const LEASE_RELEASE_FAILED: &str = "fitz.lease.release_failed";

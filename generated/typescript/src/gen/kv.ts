@@ -1630,6 +1630,7 @@ export const kvExtend: Operation<KvExtendRequest, KvExtendReply> = {
   readOnly: false,
   priority: true,
   mayOvertake: true,
+  delaysDrain: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(kvRoutes, $text),
   needs: () => Capability.kvControl,

@@ -83,6 +83,7 @@ export type OperationName =
   | 'kv.insert'
   | 'kv.delete'
   | 'kv.get_many'
+  | 'kv.changes'
   | 'kv.hold'
   | 'kv.release'
   | 'commit'

@@ -2041,6 +2041,7 @@ internal static partial class Operations
         ReadOnly = false,
         Priority = true,
         MayOvertake = true,
+        DelaysDrain = false,
         Subject = request => request.Route,
         Check = text => Routes.Kv.ParseRoute(text),
         Needs = request => Capability.KvControl,

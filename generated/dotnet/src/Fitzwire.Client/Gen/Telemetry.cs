@@ -81,6 +81,9 @@ public static class FitzTelemetry
     /// <summary>Read several keys from one snapshot.</summary>
     public const string KvGetManyOperation = "kv.get_many";
 
+    /// <summary>Wait for changes of a watched prefix.</summary>
+    public const string KvChangesOperation = "kv.changes";
+
     /// <summary>Hold a key, including the time spent waiting.</summary>
     public const string KvHoldOperation = "kv.hold";
 
@@ -285,13 +288,13 @@ public static class FitzTelemetry
     /// <summary>An attempt to connect failed; the count is how many in a row.</summary>
     public const string ConnectFailedEvent = "fitz.connect_failed";
 
-    /// <summary>A lease was renewed.</summary>
+    /// <summary>A lease or a held key was renewed.</summary>
     public const string LeaseRenewedEvent = "fitz.lease.renewed";
 
     /// <summary>A renewal failed and is retried until the deadline.</summary>
     public const string LeaseRenewFailedEvent = "fitz.lease.renew_failed";
 
-    /// <summary>A lease was lost.</summary>
+    /// <summary>A lease or a held key was lost.</summary>
     public const string LeaseLostEvent = "fitz.lease.lost";
 
     /// <summary>A lease ended locally, and the broker may not know.</summary>

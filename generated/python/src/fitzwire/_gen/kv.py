@@ -1649,6 +1649,7 @@ KV_EXTEND: Final[Operation[KvExtendRequest, KvExtendReply]] = Operation(
     read_only=False,
     priority=True,
     may_overtake=True,
+    delays_drain=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(KV_ROUTES, text),
     needs=lambda request: Capability.KV_CONTROL,

@@ -84,6 +84,7 @@ OperationName: TypeAlias = Literal[
     "kv.insert",
     "kv.delete",
     "kv.get_many",
+    "kv.changes",
     "kv.hold",
     "kv.release",
     "commit",
