@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x504edd809f226c50
+	SpecFingerprint uint64 = 0x84b60fd9763b3ee0
 	HelloVersion           = 1
 )
 

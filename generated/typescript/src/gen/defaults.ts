@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x504edd809f226c50n;
+export const specFingerprint = 0x84b60fd9763b3ee0n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x504edd809f226c50;
+    public const ulong SpecFingerprint = 0x84b60fd9763b3ee0;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
