@@ -1485,7 +1485,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x504edd809f226c50n;
+var specFingerprint = 0x84b60fd9763b3ee0n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
