@@ -67,7 +67,7 @@ func newDurable(
 	d.env = env
 	d.revocations = revocation.New(d.store, s.clock, r.format)
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
-	d.kv = kv.New(env, metrics.NewKV(registry))
+	d.kv = kv.New(env, metrics.NewKV(registry), tokenSeed)
 	d.kv.Format = r.format
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet

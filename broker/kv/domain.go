@@ -8,6 +8,7 @@ package kv
 import (
 	"cmp"
 	"errors"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -34,11 +35,14 @@ type Domain struct {
 	metrics  *metrics.KV
 	bytes    *share.Pool // K-24
 	versions versions
+
+	seed          [32]byte // of the ids of journals
+	journalsBegun atomic.Uint64
 }
 
-// New returns a domain without transactions.
-func New(env domain.Env, m *metrics.KV) *Domain {
-	d := &Domain{metrics: m, bytes: share.NewPool(env.Limits.KVTxTotalBytesMax, env.Store.Families())}
+// New returns a domain without transactions. The ids in cursors are drawn from the seed, so each lifetime needs its own.
+func New(env domain.Env, m *metrics.KV, seed [32]byte) *Domain {
+	d := &Domain{metrics: m, seed: seed, bytes: share.NewPool(env.Limits.KVTxTotalBytesMax, env.Store.Families())}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeKVNotify, Subscribed: func(id uint64) domain.Message { return &wire.KVSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeKVSubscriptionLimit, NotAccepted: wire.CodeKVBusy, Lost: wire.CodeKVBackendError, DeadlineMs: env.Limits.CommandDeadlineKVMs,

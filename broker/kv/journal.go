@@ -2,7 +2,7 @@ package kv
 
 import (
 	"container/list"
-	"crypto/rand"
+	"crypto/sha256"
 	"encoding/binary"
 	"strings"
 
@@ -82,6 +82,12 @@ const (
 	cursorSize    = journalIDSize + 8
 )
 
+// newJournalID returns an id that no other journal has, in this lifetime or another. It does not reveal the seed.
+func (d *Domain) newJournalID() [journalIDSize]byte {
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(append([]byte("kv journal"), d.seed[:]...), d.journalsBegun.Add(1)))
+	return [journalIDSize]byte(sum[:])
+}
+
 func (j *journal) cursor(number uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, cursorSize), j.id[:]...), number)
 }
@@ -107,7 +113,7 @@ func (f *family) journalOf(path string, prefix []byte, start int) *journal {
 	if t.prefixBytes+j.charge() > f.Limits.KVWatchedBytesMax {
 		return nil
 	}
-	rand.Read(j.id[:])
+	j.id = f.domain.newJournalID()
 	f.keepJournal(j)
 	t.byPrefix.set(j.path, j.prefix, j)
 	t.wheel.Add(j)

@@ -153,7 +153,7 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 	if len(w.records) == 0 {
 		need = store.Reading
 	}
-	path, sync, wait := w.route.Path(), req.Sync, domain.Ms(int64(req.Wait))
+	path, sync, wait := w.route.Path(), req.Sync, domain.Ms(int64(req.EffectiveWait()))
 	bytes := len(w.route.Text()) + int(w.bytes) + len(w.records)*store.Overhead
 	d.Execute(s, call, need, bytes, func(f *family, now clock.Instant) {
 		f.lookUp(s, call, inResource, path, func(p past) {

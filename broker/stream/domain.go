@@ -61,7 +61,7 @@ func (d *Domain) Begin(s peer.Session, call peer.Call, r pattern.Route, req wire
 func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamBeginWaitRequestView) {
 	r = r.Clone()
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		f.begin(s, call, r, now.Add(domain.Ms(int64(req.Wait))))
+		f.begin(s, call, r, now.Add(domain.Ms(int64(req.EffectiveWait()))))
 	})
 }
 

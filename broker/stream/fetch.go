@@ -63,7 +63,7 @@ func (d *Domain) Fetch(s peer.Session, call peer.Call, sel pattern.Selector, req
 				"the data was restored or replaced: the position belongs to data %d, and the broker has data %d", req.DataID, d.Store.DataID()))
 			return
 		}
-		q.deadline = now.Add(domain.Ms(int64(req.Wait)))
+		q.deadline = now.Add(domain.Ms(int64(req.EffectiveWait())))
 		f.fetch(q)
 	})
 }

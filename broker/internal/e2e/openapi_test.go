@@ -396,7 +396,7 @@ var dataPaths = []string{
 	settings.AdminPathBackup, settings.AdminPathKVRoutes, settings.AdminPathQueues, settings.AdminPathDeadLetters, settings.AdminPathStreams,
 	settings.AdminPathKVKeys, settings.AdminPathQueueMessages, settings.AdminPathStreamRecords,
 	settings.AdminPathSchedules, settings.AdminPathDeadRetry, settings.AdminPathDeadDrop, settings.AdminPathQueuePurge, settings.AdminPathStreamDrop,
-	settings.AdminPathQueueCancel, settings.AdminPathConnectors, settings.AdminPathStreamConsumers,
+	settings.AdminPathQueueCancel, settings.AdminPathConnectors, settings.AdminPathStreamConsumers, settings.AdminPathStreamRetention,
 	settings.AdminPathQueueConfigure, settings.AdminPathQueueGroups, settings.AdminPathQueueJob, settings.AdminPathQueueFinished,
 }
 

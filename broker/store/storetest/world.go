@@ -123,8 +123,9 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.Store.Log = cmp.Or(w.options.Log, w.Store.Log)
 	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, w.Store.Log)
 	w.Attachment = attachment.New(env, metrics.NewAttachment(w.registry))
-	w.KV = kv.New(env, metrics.NewKV(w.registry))
-	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(w.random.Uint32())})
+	drawn := w.random.Uint32()
+	w.KV = kv.New(env, metrics.NewKV(w.registry), [32]byte{byte(drawn), byte(drawn >> 8), byte(drawn >> 16), byte(drawn >> 24)})
+	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(drawn)})
 	streamMetrics := metrics.NewStream(w.registry)
 	w.Stream = stream.New(env, streamMetrics, w.options.Retention, "auto")
 	w.Stream.Lend = w.Attachment.Lend
