@@ -138,7 +138,7 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 	}
 	w.files = files
 	for rec := range req.Records.All() {
-		headers := rec.Headers.Owned()
+		headers := d.storable(rec.Headers.Owned())
 		if no := d.checkHeaders(headers); no != nil {
 			d.Reject(s, call, no.Code, no.Text)
 			return

@@ -85,7 +85,7 @@ func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendReq
 		d.Reject(s, call, code, text)
 		return
 	}
-	headers := req.Headers.Owned()
+	headers := d.storable(req.Headers.Owned())
 	if no := d.checkHeaders(headers); no != nil {
 		d.Reject(s, call, no.Code, no.Text)
 		return

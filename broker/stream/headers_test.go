@@ -178,6 +178,10 @@ func TestOldFormatStoresNoHeadersOrSettings(t *testing.T) {
 		equal(t, "retention", w.tryLimit(log, age(1)), wire.CodeStreamBusy)
 		w.must(add(w.client, headed("t", "b")))
 		equal(t, name, w.typed().fetch(after(log, 0)).described(), "t[]b")
+
+		equal(t, name, add(w.client, headed("t", "c", "traceparent=p", "k=v")), wire.CodeStreamBusy)
+		w.must(add(w.client, headed("t", "d", "traceparent=p", "tracestate=s", "baggage=b")))
+		equal(t, name, w.typed().fetch(after(log, 1)).described(), "t[]d")
 	}
 }
 
