@@ -4,20 +4,28 @@
 #             those languages unless it is written type.*
 #   spelled   language: its own name for a thing, and the name in the matrix
 
-- why: The end of a lease is signalled by the cancellation of the language; in Go a lease has the methods of a context.
-  only: {go: [lease.context]}
+- why: The end of a lease or held key is signalled by the cancellation of the language; in Go they have the methods of a
+    context.
+  only: {go: [lease.context, held_key.context]}
   spelled:
-    go: {lease.done: lease.ended, lease.err: lease.lost, lease.deadline: lease.remaining}
-    typescript: {lease.signal: lease.ended}
-    python: {lease.wait_lost: lease.ended}
-    dotnet: {lease.lost_token: lease.ended}
+    go:
+      lease.done: lease.ended
+      lease.err: lease.lost
+      lease.deadline: lease.remaining
+      held_key.done: held_key.ended
+      held_key.err: held_key.lost
+      held_key.deadline: held_key.remaining
+    typescript: {lease.signal: lease.ended, held_key.signal: held_key.ended}
+    python: {lease.wait_lost: lease.ended, held_key.wait_lost: held_key.ended}
+    dotnet: {lease.lost_token: lease.ended, held_key.lost_token: held_key.ended}
 
-- why: Python holds a lease for a block with async with. Python and Rust can stop the work, so they have a choice.
+- why: Python holds a lease or key for a block with async with, and .NET until it is disposed. Python and Rust can stop the
+    work, so they have a choice.
   only:
     go typescript rust dotnet: [lease_client.run]
-    python: [opening.*, acquire_options.on_lost]
+    python: [opening.*, acquire_options.on_lost, hold_options.on_lost]
     rust: [acquire_options.finish_work]
-    dotnet: [lease.close]
+    dotnet: [lease.close, held_key.close]
 
 - why: An option in one language is an argument, a part of a union or, for the zero value of Go, inverted in another.
   only:
@@ -44,8 +52,13 @@
 - why: Rust drops a cancelled handler, so every return completes its job.
   only: {go typescript python dotnet: [consume_options.complete_on_return]}
 
+- why: A released Rust struct that programs write as a literal cannot grow, so an entry with headers has its own type.
+  only:
+    rust: [stream_entry_with_headers.*, stream_client.append_with_headers, stream_writer.append_with_headers,
+           commit.append_with_headers]
+
 - why: Browsers slow down the timers of a page in the background.
-  only: {typescript: [acquire_options.allow_throttled_renewal]}
+  only: {typescript: [acquire_options.allow_throttled_renewal, hold_options.allow_throttled_renewal]}
 
 - why: TLS is set up as on the platform; in Python an SSLContext loads all files.
   only:

@@ -19,7 +19,7 @@ func init() {
 		`queue send queue://a/b/c {"id":1}`,
 		`stream append stream://a/b/c "\"\\\n\x00\u00e9"`,
 	} {
-		words, _ := splitWords(text) // parse returns the same error
+		words, _, _ := splitWords(text) // parse returns the same error
 		result := fmt.Sprintf("%q", words)
 		if _, err := new(commitCmd).parse(1, text); err != nil {
 			result = err.Error()
