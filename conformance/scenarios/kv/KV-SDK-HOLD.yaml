@@ -33,6 +33,7 @@ steps:
   - {do: kv.held, of: h2, ok: {state: held, deadline_ms: 27000}}
   - {do: commit.apply, on: c1, args: {parts: [{kind: check, route: $R, key: "0a", version: $first}]}, err: KV_VERSION_CONFLICT}
   - {do: client.close, on: c2}
+  - {do: kv.held, of: h2, ok: {state: lost}}
   - {do: kv.get, on: c1, args: {route: $R, key: "0a"}, ok: {bytes: {$absent: true}}}
 always:
   - events: {of: h1, ev: kv.lost, is: 0}

@@ -116,8 +116,15 @@ func (r *RPCClient) run(
 	}
 	defer cancel()
 	m := &wire.RPCCallRequest{Route: route, Body: body}
-	if err := c.setCallHeaders(ctx, m, o.Headers); err != nil {
-		return err
+	if o.Headers != nil {
+		m.Headers, m.HasHeaders = listHeaders[wire.RPCHeader](*o.Headers)
+		if err := checkCallHeaders(m.Headers); err != nil {
+			return invalid(err)
+		}
+	}
+	var added []header
+	if c.injects(wire.CapCallHeaders) {
+		added = c.injected(ctx)
 	}
 	var pipes callPipes
 	defer pipes.close()
@@ -127,7 +134,7 @@ func (r *RPCClient) run(
 	for err == nil {
 		var s *session
 		call := &outgoing{joined: joined, wake: make(chan struct{}, 1)}
-		if s, err = r.send(timed, call, m, due); err != nil {
+		if s, err = r.send(timed, call, m, added, due); err != nil {
 			break
 		}
 		if m.HasFiles {
@@ -148,17 +155,17 @@ func (r *RPCClient) run(
 	return err
 }
 
-// setCallHeaders gives a call its own headers, and those of Hooks.Inject if they fit (P-47).
-func (c *engine) setCallHeaders(ctx context.Context, m *wire.RPCCallRequest, own *Headers) error {
-	if own != nil {
-		m.Headers, m.HasHeaders = listHeaders[wire.RPCHeader](*own)
-		if err := checkCallHeaders(m.Headers); err != nil {
-			return invalid(err)
-		}
+// tracedCall returns the encoding of a call with the headers of Hooks.Inject, or nil if there are none, they do not fit,
+// or the session's broker takes none (P-47).
+func (s *session) tracedCall(m wire.RPCCallRequest, added []header) []byte {
+	if len(added) == 0 || !s.has(wire.CapCallHeaders) {
+		return nil
 	}
-	if c.injects(wire.CapCallHeaders) {
-		limit := bounds.RPCRequestBodyMax - len(m.Route)
-		m.Headers, m.HasHeaders = mergeWithin(m.Headers, c.injected(ctx), len(m.Body), limit, checkCallHeaders)
+	limit := bounds.RPCRequestBodyMax - len(m.Route)
+	m.Headers, m.HasHeaders = mergeWithin(m.Headers, added, len(m.Body), limit, checkCallHeaders)
+	m.HasExt = m.HasExt || m.HasHeaders
+	if value, err := m.AppendValue(nil); err == nil && len(value) <= s.valueMax() {
+		return value
 	}
 	return nil
 }
@@ -215,9 +222,9 @@ func (c *engine) limit(
 	return ctx, due, cancel, nil
 }
 
-// send hands a call to a session, and returns that.
+// send hands a call to a session, and returns that. added are the headers of Hooks.Inject.
 func (r *RPCClient) send(
-	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, due time.Duration,
+	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, added []header, due time.Duration,
 ) (*session, error) {
 	c := r.engine
 	m.HasExt = due != never || m.HasAttachments || m.HasFiles || m.HasHeaders
@@ -242,7 +249,11 @@ func (r *RPCClient) send(
 		s.endIfSilent(now)
 		left := min(max(due-now, 0), bounds.RPCBudgetMsMax*time.Millisecond)
 		m.CallID, m.Ext.Budget = call.id, uint32((left + time.Millisecond - 1).Milliseconds())
-		value, _ = m.AppendValue(value[:0]) // was checked
+		if traced := s.tracedCall(*m, added); traced != nil {
+			value = traced
+		} else {
+			value, _ = m.AppendValue(value[:0]) // was checked
+		}
 		err = s.send(ctx, appendRecord(nil, wire.TypeRPCCall, value), func() { s.beginCall(call) })
 		if err == nil || !isUnsent(err) {
 			return s, err

@@ -152,6 +152,18 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public async Task TheFullestAppendGoesWithoutItsTrace()
+    {
+        const string Log = "stream://a/b/c";
+        const int Count = 128;
+        await using FitzClient client = await ConnectAsync();
+        using ActivityListener listener = Listen();
+        var entry = new StreamEntry(new byte[Bounds.StreamBatchBytesMax / Count]);
+        await client.Stream.AppendAsync(Log, [.. Enumerable.Repeat(entry, Count)]);
+        Assert.Empty((await client.Stream.LastAsync(Log))!.Headers);
+    }
+
+    [Fact]
     public async Task InvalidOptionsCreateNoStreamConsumer()
     {
         await using FitzClient client = await ConnectAsync();

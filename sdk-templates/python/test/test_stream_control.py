@@ -24,7 +24,8 @@ from fitzwire import (
     connect,
     sync,
 )
-from fitzwire._gen.bounds import STREAM_HEADERS_MAX
+from fitzwire._core.session import Session
+from fitzwire._gen.bounds import STREAM_BATCH_BYTES_MAX, STREAM_HEADERS_MAX
 from fitzwire._gen.commit import CommitPartAppend
 from fitzwire._gen.session import Capability
 from fitzwire._gen.stream import STREAM_CREATE_CONSUMER
@@ -55,6 +56,22 @@ async def test_the_hook_skips_only_a_record_that_is_full_also_in_an_append_sessi
     async with connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client:
         await client.stream.append(log, StreamEntry("", headers=full), *[StreamEntry("", headers=wide)] * 22)
         assert [one.headers async for one in client.stream.read(log)] == [full, *[wide | TRACE] * 22]
+
+
+@pytest.mark.asyncio
+async def test_the_hook_yields_to_the_size_of_a_commit_and_of_a_frame(
+    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    log, service, count = route("stream"), route("rpc"), 128
+    fullest = [StreamEntry(bytes(STREAM_BATCH_BYTES_MAX // count))] * count
+    async with connect(f"tcp://{broker['tcp']}", hooks=Tracing()) as client, client.rpc.serve(service, echo_headers):
+        assert await client.stream.append(log, *fullest) == 0
+        monkeypatch.setattr(Session, "frame_max", 5000)
+        answers: set[bytes] = set()
+        with pytest.raises(ConfigError, match="frame_recv_max"):
+            for size in range(4800, 5000, 8):
+                answers.add((await client.rpc.call(service, bytes(size))).rpartition(b" ")[0])
+        assert answers == {f"{TRACE}".encode(), b"{}"}
 
 
 @pytest.mark.asyncio

@@ -35,4 +35,7 @@ def test_reference_pages_are_made_without_a_warning(tmp_path: Path) -> None:
     done = subprocess.run(make, env={**os.environ, "PYTHONWARNINGS": "error"}, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     assert "wait_lost" in (tmp_path / "fitzwire.html").read_text()
+    for page in "fitzwire.html", "fitzwire/sync.html":  # these methods are generated
+        text = (tmp_path / page).read_text()
+        assert 'id="QueueClient.send"' in text and 'id="KvClient.increment"' in text
     assert "ManualClock" in (tmp_path / "fitzwire" / "testing.html").read_text()

@@ -1,6 +1,7 @@
 // Held keys under a clock that the test moves.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import type { FitzEvent } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
 import { kvExtend, kvHold, kvRelease } from '../src/gen/kv.js';
@@ -12,13 +13,15 @@ const lost = { code: 'kv.hold_lost' };
 
 /** A broker that grants, extends and releases every key at once. */
 async function locks(t: TestContext) {
-  const made = await world(t, { random: () => 0.5 }, Capability.kvControl);
+  const events: string[] = [];
+  const event = ({ name, route: at }: FitzEvent): void => void (at === route && events.push(name));
+  const made = await world(t, { random: () => 0.5, hooks: { event } }, Capability.kvControl);
   const released: string[] = [];
   made.on(kvHold, () => ({ version: 7n }));
   made.on(kvExtend, () => ({}));
   made.on(kvRelease, ({ holder }) => ({ released: released.push(holder) > 0 }));
   const hold = (options = {}) => kv(made.client).hold(route, 'key', 'value', 30_000, options);
-  return { ...made, released, hold };
+  return { ...made, released, events, hold };
 }
 
 test('a key that is granted at once needs no extension, and disposing releases it once', async (t) => {
@@ -72,6 +75,29 @@ test('a drain does not wait for a parked hold, but cancels and releases it', asy
   await failed;
   const last = types.filter((type) => type === cancel.type || type === kvRelease.type);
   assert.deepEqual(last, [cancel.type, kvRelease.type]);
+});
+
+test('closing the client loses a key and releases it', async (t) => {
+  const { hold, client, released, events } = await locks(t);
+  const held = await hold();
+  await client.close();
+  assert.deepEqual([held.state, released.length, events], ['lost', 1, ['fitz.lease.lost']]);
+  assert.match(held.signal.reason.message, /kv\.hold_lost.*the client was closed/);
+  await assert.rejects(held.release(), lost);
+});
+
+test('a held key has the events of a lease', async (t) => {
+  const { hold, on, clock, events } = await locks(t);
+  const held = await hold();
+  on(kvExtend, () => {
+    on(kvExtend, () => ({}));
+    return 'kv.busy';
+  });
+  await clock.pass(12_000);
+  on(kvRelease, () => 'kv.unauthorized');
+  await assert.rejects(held.release(), { code: 'kv.unauthorized' });
+  await clock.pass(0);
+  assert.deepEqual(events, ['fitz.lease.renew_failed', 'fitz.lease.renewed', 'fitz.lease.release_failed']);
 });
 
 test('a new session extends at once', async (t) => {

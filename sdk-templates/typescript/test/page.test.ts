@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, LeaseLostError } from '@fitzwire/client';
+import { kv } from '@fitzwire/client/kv';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 
 /** A clock whose timers do not come, as in a page in the background. */
@@ -24,6 +25,11 @@ test('a page refuses leases that it could lose in the background, and looks at t
   await assert.rejects(client.runUntilSignal(), ConfigError);
   const route = 'lease://acme/renderers/1';
   await assert.rejects(client.lease.acquire(route, { ttlMs: 179_000 }), ConfigError);
+  const hold = (ttlMs: number, options = {}) => kv(client).hold('kv://acme/locks/a', 'key', '', ttlMs, options);
+  await assert.rejects(hold(179_000), { code: 'config.invalid', message: /allowThrottledRenewal/ });
+  // These pass the check, and then find that the test kit has no held keys.
+  await assert.rejects(hold(180_000), { code: 'conn.unsupported' });
+  await assert.rejects(hold(30_000, { allowThrottledRenewal: true }), { code: 'conn.unsupported' });
   const lease = await client.lease.acquire(route, { ttlMs: 30_000, allowThrottledRenewal: true });
   const { signal } = lease;
   let heard: unknown; // reading signal.aborted would itself look at the clock

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Commit } from '@fitzwire/client/commit';
 import { type KvChange, kv } from '@fitzwire/client/kv';
-import { rpc } from '@fitzwire/client/rpc';
-import { stream } from '@fitzwire/client/stream';
+import { type RpcRequest, rpc } from '@fitzwire/client/rpc';
+import { type StreamRecord, stream } from '@fitzwire/client/stream';
 import { obsViewItemsMax, streamHeadersMax, streamRecordBytesMax } from '../src/gen/bounds.js';
 import { commitApply } from '../src/gen/commit.js';
 import { kvChanges, kvGetMany, kvIncrement, kvScan } from '../src/gen/kv.js';
@@ -120,6 +120,18 @@ test('a record gets the headers of the hook only if it stays within its limits',
   const traces = seen.map(({ headers }) => headers?.find(({ key }) => key === 'trace')?.value);
   assert.deepEqual(traces, ['hook', 'own', undefined, undefined]);
 });
+
+test('an append that only the headers of the hook make too large goes without them', async (t) => {
+  const hooks = { inject: (headers: Record<string, string>) => void Object.assign(headers, { trace: 'hook' }) };
+  const { client, on } = await world(t, { hooks }, Capability.streamControl);
+  on(streamAppendBatch, ({ records }) => (records[0]?.headers ? 'stream.record_too_large' : { firstOffset: 7n }));
+  assert.equal(await stream(client).append(log, [{ body: '' }]), 7n);
+});
+
+// The compiler checks that programs can build records and requests without these members.
+type Optional<T, K extends keyof T> = Omit<T, K> extends T ? true : false;
+true satisfies Optional<StreamRecord, 'type' | 'headers'>;
+true satisfies Optional<RpcRequest, 'headers'>;
 
 test('the hook extract runs around the handler of a call', async (t) => {
   const extract = () => async (handler: () => unknown) => `(${await handler()})`;

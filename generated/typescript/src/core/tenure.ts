@@ -3,9 +3,18 @@
 import { Deferred, lookFirst, orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { expiry, marginMs } from '../base/expiry.js';
+import { invalid } from '../base/failures.js';
 import { renewFraction, renewJitter, retryBackoff } from '../gen/defaults.js';
 import type { LeaseState } from '../gen/names.js';
 import type { Engine } from './engine.js';
+
+/** Throws if a page could renew a ttl too late while the browser slows its timers down. */
+export function checkThrottling({ platform }: Engine, noun: 'lease' | 'key', ttlMs: number): void {
+  const safeTtlMs = (platform.page?.timersMs ?? 0) * renewFraction;
+  if (ttlMs >= safeTtlMs) return;
+  const limit = `a page in the background may renew a ${noun} of less than ${safeTtlMs / 1000} s too late`;
+  throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
+}
 
 /**
  * The deadline, the renewals and the lost signal of something that is held for a time: a lease or a key (L-95, L-96).

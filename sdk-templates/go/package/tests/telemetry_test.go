@@ -161,3 +161,24 @@ func TestTraceContextPassesThroughCallsAndRecords(t *testing.T) {
 		}
 	})
 }
+
+// P-47: a trace yields where the broker's frame_recv_max leaves it no room.
+func TestTraceContextYieldsToASmallFrame(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := fitztest.Start(t, fitztest.WithLimits(func(l *bounds.Limits) { l.FrameRecvMax = 8192 }))
+		c := connect(t, broker, fitz.WithHooks(fitz.Hooks{
+			Inject: func(_ context.Context, headers map[string]string) { headers["baggage"] = strings.Repeat("b", 500) },
+		}))
+		_, err := c.RPC().Serve(t.Context(), "rpc://r/a", func(_ context.Context, r *fitz.RPCRequest) ([]byte, error) {
+			return fmt.Append(nil, len(r.Headers)), nil
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for size, want := range map[int]string{7000: "1", 8000: "0"} {
+			if got, err := c.RPC().Call(t.Context(), "rpc://r/a", make([]byte, size), nil); err != nil || string(got) != want {
+				t.Errorf("a call of %d bytes had %s headers, want %s: %v", size, got, want, err)
+			}
+		}
+	})
+}

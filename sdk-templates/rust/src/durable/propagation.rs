@@ -9,6 +9,7 @@ use crate::base::codec::Record;
 use crate::core::engine::Engine;
 use crate::core::options::Headers;
 use crate::core::session::Session;
+use crate::generated::bounds::STREAM_BATCH_BYTES_MAX;
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::generated::rpc::RpcCallRequest;
 use crate::generated::session::capability;
@@ -91,12 +92,24 @@ pub(crate) fn inject<R: Carrier>(engine: &Engine, request: &R) -> Option<R> {
     Some(traced)
 }
 
+/// Whether an append certainly stays within `stream_batch_bytes_max` if every record gets these headers.
+fn fits_commit(batch: &StreamAppendBatchRequest, added: &Headers) -> bool {
+    const LENGTHS: usize = 2 * size_of::<u32>();
+    let size = |key: &str, value: &str| LENGTHS + key.len() + value.len();
+    let each = LENGTHS + added.iter().map(|(key, value)| size(key, value)).sum::<usize>();
+    let sizes = batch.records.iter().map(|record| {
+        let own: usize = record.headers.iter().flatten().map(|header| size(&header.key, &header.value)).sum();
+        each + own + record.body.len() + record.metadata.len() + record.discriminator.len()
+    });
+    sizes.sum::<usize>() as u64 <= STREAM_BATCH_BYTES_MAX
+}
+
 /// Adds the headers of the `inject` hook to the records of an append, as far as they and the broker take them.
 pub(crate) fn inject_records(engine: &Engine, batch: &mut StreamAppendBatchRequest) {
     if engine.options.inject.is_none() || !records_take_headers(engine) {
         return;
     }
-    let Some(added) = injected(engine) else { return };
+    let Some(added) = injected(engine).filter(|added| fits_commit(batch, added)) else { return };
     for index in 0..batch.records.len() {
         let encodes = |batch: &StreamAppendBatchRequest| batch.records[index].encode().is_ok();
         add_to_record(batch, index, |batch| Some(&mut batch.records[index].headers), &added, encodes);

@@ -55,6 +55,16 @@ async fn records_keep_their_headers_on_both_sides_of_the_limits_of_one_request()
 
 /// S-66.
 #[tokio::test]
+async fn the_fullest_append_goes_without_the_headers_of_the_hook() {
+    with_client(traced(), &[], async |client| {
+        let entries = vec![entry(32_768); 128]; // stream_batch_bytes_max
+        assert_eq!(client.stream().append(LOG, WriteOptions::default(), &entries).await.unwrap(), 0);
+    })
+    .await;
+}
+
+/// S-66.
+#[tokio::test]
 async fn a_record_at_a_limit_goes_without_the_headers_of_the_hook_and_its_neighbours_keep_them() {
     with_client(traced(), &[], async |client| {
         let largest = 65_403 - LOG.len(); // stream_record_bytes_max

@@ -20,7 +20,7 @@ export interface Claim {
 interface Granted {
   look(): void;
   renewNow(): void;
-  release(): Promise<void>;
+  close(): void;
 }
 
 /** Reports whether a request that is safe to resend may succeed the next time. */
@@ -57,7 +57,7 @@ export class Claims implements Service {
     if (this.asked.delete(claim)) void this.release(claim);
   }
 
-  /** Sends RELEASE. False: the broker has answered that the key was lost. The result need not be awaited. */
+  /** Sends RELEASE. False: the key was lost before. A failure is an event, so the result need not be awaited. */
   release(claim: Claim): Promise<boolean> {
     const engine = this.#engine;
     const late = new AbortController();
@@ -69,7 +69,10 @@ export class Claims implements Service {
       stopTimer();
       this.#releases.delete(over);
     };
-    const over: Promise<void> = released.then(forget, forget);
+    const over: Promise<void> = released.then(forget, (error: unknown) => {
+      forget();
+      engine.event({ name: 'fitz.lease.release_failed', route: claim.route, error });
+    });
     this.#releases.add(over);
     return released;
   }
@@ -96,11 +99,11 @@ export class Claims implements Service {
     }
   }
 
-  /** Cancels the holds that wait, releases every key, and waits for all releases. */
+  /** Cancels the holds that wait, loses and releases every key, and waits for all releases. */
   close(reason: FitzError): Promise<unknown> {
     this.closing.abort(reason);
     for (const claim of this.asked) this.abandon(claim);
-    for (const key of this.held) key.release().catch(() => {}); // the key expires instead
+    for (const key of this.held) key.close();
     return Promise.all(this.#releases);
   }
 }

@@ -140,7 +140,8 @@ export class KvClient extends KvMethods {
    * from 1 s to an hour (kv_hold_ms_max). The key outlasts reconnects, restarts and failovers that are shorter than its
    * remaining time. Any other write of the key ends the hold. Key and value must fit one record of 64 KiB.
    *
-   * A page in the background may get its timers only once a minute, so use a Worker or a ttl of 3 minutes there.
+   * A page in the background may get its timers only once a minute, so there a ttl below 3 minutes is invalid.
+   * Use a Worker, or set `allowThrottledRenewal`.
    */
   hold(
     route: string,
@@ -149,7 +150,7 @@ export class KvClient extends KvMethods {
     ttlMs: number,
     options: HoldOptions = {},
   ): Promise<HeldKey> {
-    checkOptions(options, ['waitMs', 'signal'], this.#engine);
+    checkOptions(options, ['waitMs', 'allowThrottledRenewal', 'signal'], this.#engine);
     return hold(this.#engine, route, key, value, ttlMs, options);
   }
 

@@ -42,6 +42,7 @@ export class Holding extends Tenure<FitzError, unknown> {
 
   protected override granted(): void {
     this.#lastFailure = undefined;
+    this.engine.event({ name: 'fitz.lease.renewed', route: this.claim.route });
   }
 
   protected override failed(error: unknown): void {
@@ -49,6 +50,7 @@ export class Holding extends Tenure<FitzError, unknown> {
     if (codeOf(error) === 'kv.hold_lost' || codeOf(error) === 'kv.unauthorized') {
       this.#end(holdLost(this.claim, 'the broker has rejected an extension', error));
     }
+    if (!this.isOver) this.engine.event({ name: 'fitz.lease.renew_failed', route: this.claim.route, error });
   }
 
   protected override expired(): void {
@@ -60,7 +62,13 @@ export class Holding extends Tenure<FitzError, unknown> {
     if (!this.stop(lost)) return false;
     this.#claims.held.delete(this);
     this.life.abort(lost ?? released);
+    if (lost !== undefined) this.engine.event({ name: 'fitz.lease.lost', route: this.claim.route, error: lost });
     return true;
+  }
+
+  /** Loses and releases the key because its client closes. */
+  close(): void {
+    if (this.#end(holdLost(this.claim, 'the client was closed'))) void this.#claims.release(this.claim);
   }
 
   /** Ends the hold at once, and waits for the broker. Every call has the result of the one RELEASE. */
@@ -75,7 +83,7 @@ export class Holding extends Tenure<FitzError, unknown> {
 /**
  * A key that this client holds. It comes only from `hold`, and extends itself until it is released or lost, also over
  * reconnects and restarts of the broker. Its members look at the clock before they answer. Disposing releases it, and
- * ignores a failure: the key then expires after its ttl.
+ * ignores a failure: the key then expires after its ttl. It has the events of a lease, with the keyspace as their route.
  */
 export class HeldKey implements AsyncDisposable {
   /**
@@ -113,8 +121,8 @@ export class HeldKey implements AsyncDisposable {
   }
 
   /**
-   * Aborts when the hold ends: with the error `kv.hold_lost` as its reason, or with an AbortError when the key was
-   * released or the client closed. That is before the broker can let the key expire, and never waits for the network.
+   * Aborts when the hold ends: with an AbortError when the key was released, and otherwise with the error
+   * `kv.hold_lost`, also when the client closes. That is before the key can expire, and never waits for the network.
    */
   get signal(): AbortSignal {
     this.#holding.look();

@@ -8,6 +8,7 @@ import type { Engine } from '../core/engine.js';
 import { copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { encode } from '../core/session.js';
+import { checkThrottling } from '../core/tenure.js';
 import { kvHoldMsMax, kvWaitMsMax } from '../gen/bounds.js';
 import { renewFraction, retryBackoff } from '../gen/defaults.js';
 import { kvExtend, kvHold } from '../gen/kv.js';
@@ -21,6 +22,8 @@ export interface HoldOptions extends CallOptions {
    * wait until the signal aborts.
    */
   readonly waitMs?: number | undefined;
+  /** Allows a ttl below 3 minutes in a page, which loses such a key when the browser slows its timers down. */
+  readonly allowThrottledRenewal?: boolean | undefined;
 }
 
 const ttlMinMs = 1000;
@@ -33,13 +36,14 @@ export function hold(
   key: Uint8Array | string,
   value: Uint8Array | string,
   ttlMs: number,
-  { waitMs = Infinity, signal }: HoldOptions,
+  { waitMs = Infinity, allowThrottledRenewal, signal }: HoldOptions,
 ): Promise<HeldKey> {
   return engine.operation(kvHold, route, () => {
     if (typeof ttlMs !== 'number' || !(ttlMs >= ttlMinMs && ttlMs <= kvHoldMsMax)) {
       throw invalid(`ttlMs must be from ${ttlMinMs} to ${kvHoldMsMax} (kv_hold_ms_max), not ${ttlMs}`);
     }
     if (typeof waitMs !== 'number' || !(waitMs >= 0)) throw invalid(`waitMs must be at least 0, not ${waitMs}`);
+    if (!allowThrottledRenewal) checkThrottling(engine, 'key', ttlMs);
     const claim = { route, key: copyOf(key, 'key'), holder: randomHex(holderBytes) };
     const candidate = new Candidate(engine, claim, copyOf(value, 'value'), Math.ceil(ttlMs), waitMs);
     return underBoth(engine.service(Claims).closing.signal, signal, (either) => candidate.run(either));

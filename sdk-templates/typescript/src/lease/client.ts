@@ -1,5 +1,5 @@
 import { underBoth } from '../base/clock.js';
-import { checkSubject, codeOf, invalid, isUnsent } from '../base/failures.js';
+import { checkSubject, codeOf, isUnsent } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import {
   bufferOf,
@@ -9,8 +9,9 @@ import {
   checkTtl,
   type SubscribeOptions,
 } from '../core/options.js';
+import { checkThrottling } from '../core/tenure.js';
 import { checkOptions } from '../core/unknown.js';
-import { acquireWaitMs, renewFraction } from '../gen/defaults.js';
+import { acquireWaitMs } from '../gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from '../gen/lease.js';
 import { LeaseMethods } from '../gen/lease_methods.js';
 import { grant } from './acquire.js';
@@ -163,11 +164,7 @@ export class LeaseClient extends LeaseMethods {
       checkSubject(leaseAcquire, route);
       checkTtl(ttlMs);
       checkSeconds('waitMs', waitMs, 0, Number.MAX_SAFE_INTEGER);
-      const safeTtlMs = (engine.platform.page?.timersMs ?? 0) * renewFraction;
-      if (autoRenew && ttlMs < safeTtlMs && !options.allowThrottledRenewal) {
-        const limit = `a page in the background may renew a lease of less than ${safeTtlMs / 1000} s too late`;
-        throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
-      }
+      if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, 'lease', ttlMs);
       leases.acquiring++;
       try {
         const began = engine.clock.now();

@@ -16,8 +16,8 @@ import { attachmentPayload, bodyPayload, type Payload, sendPipes } from './pipes
 export interface RpcRequest {
   readonly route: string;
   readonly body: Uint8Array;
-  /** The headers that the call was made with. */
-  readonly headers: Readonly<Record<string, string>>;
+  /** The headers that the call was made with. The SDK always sets them, but a request that a test builds may omit them. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Time that was left when the broker passed the call on. Undefined: the caller has set no limit. */
   readonly budgetMs: number | undefined;
   /** The caller's `upload`, if any. Read it once with `client.download`, and pass that the handler's signal. */
@@ -81,7 +81,7 @@ export class Invocation {
       signal.throwIfAborted();
       const file = bodyFileOf(files);
       const unlimited = headers !== undefined && ext?.budget === rpcBudgetMsMax; // headers need a budget in front (P-28)
-      const request: RpcRequest = {
+      const request = {
         route,
         body: file === undefined ? this.#invoke.body : await fetchBody(engine, route, file, signal, { pipe: true }),
         headers: decodeHeaders(headers),
@@ -89,7 +89,7 @@ export class Invocation {
         ...attachmentOf(files),
         send: this.#send.bind(this),
         upload: this.#upload.bind(this),
-      };
+      } satisfies RpcRequest;
       let result = this.#bodyOf((await handleTraced(engine, request, () => handler(request, signal))) ?? '');
       if (result.length > rpcResponseBodyMax) {
         // Not as the last frame, so that the handler's slot and a drain last until the caller has read it.

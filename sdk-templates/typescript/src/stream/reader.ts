@@ -38,10 +38,10 @@ export interface StreamRecord {
   readonly position: bigint;
   readonly body: Uint8Array;
   readonly metadata: Uint8Array;
-  /** Empty if the record has no type, or the broker lacks the capability stream_control. */
-  readonly type: string;
-  /** The headers that it was appended with. */
-  readonly headers: Readonly<Record<string, string>>;
+  /** The SDK always sets it. It is empty if the record has no type, or the broker lacks the capability stream_control. */
+  readonly type?: string | undefined;
+  /** The headers that it was appended with. The SDK always sets them, but a record that a test builds may omit them. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Wall clock of the broker at the commit. */
   readonly createdAt: Date;
   /** The payload that was appended with the record, if any. */

@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from .._base.clock import Seconds
 from .._base.failures import naming
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.options import check_number
 from .._core.subscription import NoticeSubscription, subscribe
@@ -26,6 +27,7 @@ from .transaction import KV_UPDATE, KV_VIEW, KvPair, KvTransaction, begin
 from .watch import HINTS, KvChange, watch_prefix
 
 
+@listing_inherited
 class KvClient(KvMethods):
     """Reads and changes keyspaces, one for each route such as `kv://acme/config/web`.
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._base.operation import Named
 from .._core.registration import Source
@@ -17,6 +18,7 @@ from .._gen.routes import NOTICE_ROUTES
 from .publisher import NoticeRefusal, Publisher
 
 
+@listing_inherited
 class NoticeClient(NoticeMethods):
     """Publishes and subscribes. Notices are live: delivered at most once, and never stored."""
 

@@ -12,6 +12,7 @@ import fitzwire
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
+from .._base.inherited import listing_inherited
 from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.kv_blocking import BlockingKvMethods
@@ -97,6 +98,7 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
         return Items(self._loop, pairs)
 
 
+@listing_inherited
 class KvClient(BlockingKvMethods):
     """The blocking form of `fitzwire.KvClient`."""
 

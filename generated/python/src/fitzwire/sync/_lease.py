@@ -9,6 +9,7 @@ import fitzwire
 
 from .._base.clock import Seconds
 from .._base.error import LeaseLost
+from .._base.inherited import listing_inherited
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease_blocking import BlockingLeaseMethods
 from .._lease.list import Cursor, LeaseChange, LeaseEntry, Page
@@ -76,6 +77,7 @@ class Subscription(Items[LeaseChange]):
         """What was subscribed to."""
 
 
+@listing_inherited
 class LeaseClient(BlockingLeaseMethods):
     """The blocking form of `fitzwire.LeaseClient`."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fitzwire
 
+from .._base.inherited import listing_inherited
 from .._core.subscription import Notice
 from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
@@ -19,6 +20,7 @@ class NoticeSubscription(RestoredSubscription[Notice]):
         super().__init__(inner)
 
 
+@listing_inherited
 class NoticeClient(BlockingNoticeMethods):
     """The blocking form of `fitzwire.NoticeClient`."""
 

@@ -10,6 +10,7 @@ from typing import Self, TypeAlias
 import fitzwire
 
 from .._base.clock import Seconds
+from .._base.inherited import listing_inherited
 from .._core.window import Data
 from .._gen.defaults import RPC_CONCURRENCY
 from .._gen.rpc_blocking import BlockingRpcMethods
@@ -74,6 +75,7 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
         self._loop.end(self._inner.__aexit__)
 
 
+@listing_inherited
 class RpcClient(BlockingRpcMethods):
     """The blocking form of `fitzwire.RpcClient`."""
 

@@ -46,7 +46,10 @@ internal static class Propagation
     /// <summary>Adds the context to the records of a batch that have room for it after its uploads (S-66).</summary>
     public static StreamAppendBatchRequest Traced(StreamAppendBatchRequest batch, Pairs added)
     {
-        return batch with { Records = [.. batch.Records.Select(One)] };
+        StreamNewRecord[] records = [.. batch.Records.Select(One)];
+        long size = records.Sum(record => (long)record.Body.Length + record.Metadata.Length
+            + Texts.Bytes(record.Discriminator) + HeaderLists.Size(HeaderLists.Pairs(record.Headers)));
+        return size <= Bounds.StreamBatchBytesMax ? batch with { Records = records } : batch;
 
         StreamNewRecord One(StreamNewRecord record)
         {

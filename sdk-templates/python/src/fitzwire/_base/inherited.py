@@ -2,9 +2,19 @@
 
 from __future__ import annotations
 
+from typing import TypeVar
+
+T = TypeVar("T")
+
 
 def list_inherited(kind: type, base: type) -> None:
     """Repeats a base's public members in a class. pdoc leaves out what is inherited from a private module."""
     for name, member in vars(base).items():
         if not name.startswith("_") and getattr(kind, name) is member:
             setattr(kind, name, member)
+
+
+def listing_inherited(kind: type[T]) -> type[T]:
+    """Applies `list_inherited` to a domain's client, whose base has the generated methods."""
+    list_inherited(kind, kind.__bases__[0])
+    return kind

@@ -80,7 +80,8 @@ async def traced(engine: Engine, request: Q, send: Callable[[Q], Awaitable[T]]) 
         try:
             return await send(with_headers(request, added, records))
         except FitzError as error:
-            # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
-            if error.code not in ("config.invalid", "conn.unsupported") or error.outcome != "rejected":
+            # With these nothing was stored: the headers do not fit, or the broker does not know headers.
+            unfit = error.code in ("config.invalid", "conn.unsupported", "stream.record_too_large")
+            if not unfit or error.outcome != "rejected":
                 raise
     return await send(request)

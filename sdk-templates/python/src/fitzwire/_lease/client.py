@@ -6,6 +6,7 @@ from typing import Unpack
 from .._base.clock import Seconds
 from .._base.error import FitzError
 from .._base.failures import is_unsent, naming
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.options import check_number, check_owner, check_seconds, check_ttl
 from .._core.session import check
@@ -22,6 +23,7 @@ from .observer import InventoryObserver, ObserveOptions
 from .subscription import Subscription, feed
 
 
+@listing_inherited
 class LeaseClient(LeaseMethods):
     """The operations on leases of one client."""
 

@@ -9,6 +9,7 @@ from .._base.awaiting import check_async
 from .._base.clock import Seconds
 from .._base.error import FitzError, changed
 from .._base.failures import is_unsent, naming
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.options import check_number, check_seconds, check_span
 from .._core.registration import Source
@@ -34,6 +35,7 @@ def hint(push: wire.QueueNotify) -> Notice:
 HINTS: Final = Source(wire.QUEUE_FEED, decoders(wire.QUEUE_NOTIFY, QUEUE_ROUTES, hint))
 
 
+@listing_inherited
 class QueueClient(QueueMethods):
     """Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
 

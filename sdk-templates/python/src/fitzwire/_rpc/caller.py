@@ -177,7 +177,11 @@ class Calling:
             if self._headers and not session.capabilities & Capability.CALL_HEADERS:  # it has replaced one that had it
                 self._headers = None
             call.id = calls.next_id()
-            window.charge(session, self._message(body, files))
+            message = self._message(body, files)
+            if len(message) > session.frame_max:  # the hook's headers must not make a call fail
+                self._headers = self._own_headers
+                message = self._message(body, files)
+            window.charge(session, message)
             call.session, calls.outgoing[call.id] = session, call
             self._sent = True
             return True

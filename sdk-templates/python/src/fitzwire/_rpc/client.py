@@ -6,6 +6,7 @@ from math import inf
 
 from .._base.awaiting import check_async
 from .._base.clock import Seconds
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.options import check_number, seconds_of
 from .._core.session import check
@@ -18,6 +19,7 @@ from .invocation import RpcHandler
 from .worker import RPC_SERVE, Worker
 
 
+@listing_inherited
 class RpcClient(RpcMethods):
     """Calls workers and serves calls. A call goes to one worker, at most once."""
 

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.method import decode_instant
 from .._core.registration import Source
@@ -22,6 +23,7 @@ OCCURRENCES: Final = Source(
 )
 
 
+@listing_inherited
 class ScheduleClient(ScheduleMethods):
     """Keeps cron definitions in the broker and receives their occurrences.
 

@@ -10,6 +10,7 @@ from typing import Final
 
 from .._base.clock import Seconds
 from .._base.failures import naming
+from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.engine import Engine
 from .._core.method import Instant, encode_items
@@ -76,6 +77,7 @@ class StreamWriter:
         return first
 
 
+@listing_inherited
 class StreamClient(StreamMethods):
     """Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`."""
 

@@ -8,6 +8,7 @@ from typing import Self, TypeAlias, cast
 import fitzwire
 
 from .._base.clock import Seconds
+from .._base.inherited import listing_inherited
 from .._commit.client import Commit
 from .._core.window import Data
 from .._durable.levels import Level
@@ -118,6 +119,7 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
         self._loop.end(self._inner.__aexit__)
 
 
+@listing_inherited
 class QueueClient(BlockingQueueMethods):
     """The blocking form of `fitzwire.QueueClient`."""
 

@@ -1,10 +1,12 @@
 from __future__ import annotations
 
+from .._base.inherited import listing_inherited
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.schedule_blocking import BlockingScheduleMethods
 from ._notice import NoticeSubscription
 
 
+@listing_inherited
 class ScheduleClient(BlockingScheduleMethods):
     """The blocking form of `fitzwire.ScheduleClient`."""
 

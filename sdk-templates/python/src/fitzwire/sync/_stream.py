@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 import fitzwire
 
 from .._base.clock import Seconds
+from .._base.inherited import listing_inherited
 from .._core.method import Instant
 from .._durable.records import StreamEntry
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
@@ -62,6 +63,7 @@ class StreamReader:
         return Items(Background.current(), aiter(inner), taken)
 
 
+@listing_inherited
 class StreamClient(BlockingStreamMethods):
     """The blocking form of `fitzwire.StreamClient`."""
 
