@@ -16,3 +16,28 @@
   name: NoticeSubscription.return
   recorded: "return(): Promise<IteratorResult<NoticeEvent, undefined>>;"
   current: "return(): Promise<IteratorResult<T | NoticeGap, undefined>>;"
+- why: the member is inherited with E as LeaseLost
+  surface: python
+  name: Lease.lost
+  recorded: "LeaseLost | None"
+  current: "E | None"
+- why: the member is inherited with E as LeaseLost
+  surface: python
+  name: sync.Lease.lost
+  recorded: "LeaseLost | None"
+  current: "E | None"
+- why: the member is inherited with E as LeaseLost
+  surface: python
+  name: Lease.wait_lost
+  recorded: "async (self) -> LeaseLost | None"
+  current: "async (self) -> E | None"
+- why: the member is inherited with E as LeaseLost
+  surface: python
+  name: sync.Lease.wait_lost
+  recorded: "(self, timeout: 'Seconds | timedelta | None' = Ellipsis) -> LeaseLost | None"
+  current: "(self, timeout: 'Seconds | timedelta | None' = Ellipsis) -> E | None"
+- why: the method is inherited, and Self is Lease
+  surface: python
+  name: Lease.__aenter__
+  recorded: "async (self) -> Lease"
+  current: "async (self) -> Self"

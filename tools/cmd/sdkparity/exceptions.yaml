@@ -37,7 +37,9 @@
 
 - why: Python's options are keyword arguments, which the matrix groups by method name. A commit's put, insert, delete and
     append therefore share write_options, where ttl and if_version appear once, and delete_if has a group of its own.
-  only: {go typescript rust dotnet: [commit_insert_options.ttl, commit_delete_options.if_version]}
+    Its increment shares the options of kv.increment.
+  only:
+    go typescript rust dotnet: [commit_insert_options.ttl, commit_delete_options.if_version, commit_increment_options.ttl]
   spelled:
     python:
       write_options.ttl: commit_put_options.ttl
@@ -45,9 +47,10 @@
       write_options.expected_offset: commit_append_options.expected_offset
       delete_if_options: write_options
 
-- why: The matrix drops the prefix Get of .NET methods, but in GetEntryAsync it is part of the name in every language.
+- why: The matrix drops the prefix Get of .NET methods, but in GetEntryAsync and GetManyAsync it is part of the name in
+    every language.
   spelled:
-    dotnet: {kv_client.entry: kv_client.get_entry}
+    dotnet: {kv_client.entry: kv_client.get_entry, kv_client.many: kv_client.get_many}
 
 - why: Rust drops a cancelled handler, so every return completes its job.
   only: {go typescript python dotnet: [consume_options.complete_on_return]}

@@ -132,7 +132,7 @@ func cell(language string, l line) string {
 		} else if n, err := strconv.ParseFloat(text, 64); err == nil {
 			text = strconv.FormatFloat(n, 'f', -1, 64)
 		}
-		if text == "none" || text == "0" || text == "false" {
+		if text == "none" || text == "0" || text == "false" || text == "{}" {
 			return ""
 		}
 		return text

@@ -157,6 +157,7 @@ func inspect(declaration *ast.FuncDecl, info *types.Info) *function {
 				if isAny(signature.Params().At(i).Type()) {
 					f.addTags(info.TypeOf(n.Args[i]), nil)
 				}
+				f.addMethods(info.TypeOf(n.Args[i]), signature.Params().At(i).Type())
 				if i == 1 && isObject(info.TypeOf(n.Args[0])) && signature.Params().At(i).Name() == "name" {
 					key(n.Args[i], "_base64") // bytes are added to an object under one of two names
 				}
@@ -170,6 +171,20 @@ func inspect(declaration *ast.FuncDecl, info *types.Info) *function {
 		return true
 	})
 	return f
+}
+
+// addMethods counts the methods as used that a function can call on an argument through an interface parameter.
+func (f *function) addMethods(argument, parameter types.Type) {
+	wanted, ok := parameter.Underlying().(*types.Interface)
+	if !ok || argument == nil {
+		return
+	}
+	for method := range wanted.Methods() {
+		found, _, _ := types.LookupFieldOrMethod(argument, true, method.Pkg(), method.Name())
+		if own, ok := found.(*types.Func); ok {
+			f.uses = append(f.uses, fullName(own))
+		}
+	}
 }
 
 func isAny(t types.Type) bool {
