@@ -204,8 +204,13 @@ func (f *family) logRemoved(c *consumer) {
 	if c.unlogged == 0 || f.Clock.Now() < c.logAt {
 		return
 	}
-	f.Log.Warn("records were removed before a stream consumer read them",
-		"family", f.Number, "queue", c.Queue, "offsets", c.unlogged)
+	if c.feed.SkipsRoutes() || len(c.filter.Clauses) > 0 { // a removed offset has no route or type any more
+		f.Log.Warn("a stream consumer may have missed removed records",
+			"family", f.Number, "queue", c.Queue, "up_to", c.unlogged)
+	} else {
+		f.Log.Warn("records were removed before a stream consumer read them",
+			"family", f.Number, "queue", c.Queue, "offsets", c.unlogged)
+	}
 	c.unlogged, c.logAt = 0, f.Clock.Now().Add(time.Minute)
 }
 

@@ -144,6 +144,25 @@ func TestRemovedRecordsAreCounted(t *testing.T) {
 	}
 }
 
+// S-94
+func TestRemovedRecordsOfOtherRoutesAreNoCertainLoss(t *testing.T) {
+	w := inMemory(t, nil)
+	w.feed("stream://r/*/x", 1)
+	deleteOther := func() {
+		w.append(area+"other", "o o o")
+		w.must(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: area + "other"}, nil)
+		w.Advance(time.Minute)
+	}
+	deleteOther()
+	w.append(area+"x", "a b")
+	w.is(windowFull, "position=4 unread=1 unfinished=1 removed=0")
+	deleteOther() // behind the consumer's stop, so it cannot know the route
+	equal(t, w.complete(1), "a")
+	w.is(reading, "position=8 unread=0 unfinished=1 removed=3")
+	w.logs(1, `"a stream consumer may have missed removed records" family=1 queue=`+jobs+" up_to=3")
+	w.logs(0, "records were removed")
+}
+
 // Records that make no job cost one write a second, and those of other routes are not even read.
 func TestPassedOffsetsAreStoredInRounds(t *testing.T) {
 	w := start(t, storetest.Options{Retention: retaining(t, area+"y", "bytes=1")})

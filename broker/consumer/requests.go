@@ -1,6 +1,8 @@
 package consumer
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -14,10 +16,17 @@ const (
 	textOldFormat = "stream consumers are unavailable until every node of the cluster is upgraded"
 	textNotFound  = "no consumer feeds the queue"
 	textStarts    = "only one of start, since and position can be given"
+	textFuture    = "since is more than a minute ahead of the broker's clock, and a consumer cannot start in the future"
 )
 
 // requests are the methods of dispatch.StreamHandler that concern consumers.
 type requests struct{ d *Domain }
+
+// isFuture reports whether a start time is further ahead than clocks differ. It would mean the end,
+// and so make jobs of the records that the client wants to skip.
+func (d *Domain) isFuture(sinceMs uint64) bool {
+	return sinceMs > uint64(max(0, d.Clock.Wall().Add(time.Minute).UnixMilli()))
+}
 
 // authorizedQueue returns the queue of a request. False: the request is rejected.
 func (d *Domain) authorizedQueue(
@@ -78,6 +87,8 @@ func (h requests) CreateConsumer(
 				wire.TextPermissionDenied+": the consumer does not exist, and creating it needs send access to the queue")
 		case d.Format != nil && d.Format() < store.FirstFormatWithStreamControl:
 			f.Decline(s, call, wire.CodeStreamBusy, textOldFormat)
+		case d.isFuture(req.Since):
+			f.Decline(s, call, wire.CodeStreamInvalidSetting, textFuture)
 		default:
 			f.Then(func() { f.create(s, call, def, req.Since, !atEnd) })
 		}
@@ -154,7 +165,8 @@ func (h requests) UpdateConsumer(
 			f.reject(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
 		case !stream.SameScope(c.selector, def.selector):
 			f.Decline(s, call, wire.CodeStreamInvalidSetting, "the selector counts offsets in another stream, area or "+
-				"realm, where the position means nothing; delete the consumer and create it again")
+				"realm, where the position means nothing; delete the consumer and create it again, "+
+				"with a start time (since) so that it does not repeat every record")
 		case f.admit(s, call, 0, def.charge-c.charge):
 			f.redefine(c, def)
 			f.saveDefinition(s, call, c)
@@ -173,6 +185,10 @@ func (h requests) SeekConsumer(
 	atEnd := req.Start == wire.StreamConsumerStartEnd
 	if atEnd && (req.HasSince || req.HasPosition) || req.HasSince && req.HasPosition {
 		h.d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, textStarts)
+		return
+	}
+	if h.d.isFuture(req.Since) {
+		h.d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, textFuture)
 		return
 	}
 	h.d.Execute(s, call, store.Removing, len(req.Queue), func(f *family, _ clock.Instant) {

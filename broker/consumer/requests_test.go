@@ -94,6 +94,17 @@ func TestStartAndSeek(t *testing.T) {
 	equal(t, len(w.peek(later)), 2)
 }
 
+// S-90, S-91
+func TestStartInTheFutureIsRejected(t *testing.T) {
+	w := inMemory(t, nil)
+	near, far := unixMs(time.Minute), unixMs(time.Minute+time.Millisecond)
+	equal(t, w.create(creation{Queue: jobs, Selector: every, Since: far, HasSince: true}), wire.CodeStreamInvalidSetting)
+	equal(t, w.create(creation{Queue: jobs, Selector: every, Since: near, HasSince: true}), 0)
+	w.append(area+"x", "a")
+	equal(t, w.session().Call(wire.TypeStreamSeekConsumer, &seek{Queue: jobs, Since: far, HasSince: true}, nil), wire.CodeStreamInvalidSetting)
+	equal(t, w.seek(seek{Since: near, HasSince: true}), 1)
+}
+
 // S-91
 func TestUpdateAndDeleteLeaveTheJobs(t *testing.T) {
 	w := start(t, storetest.Options{})

@@ -8,6 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -35,6 +36,14 @@ func (l *claims) of(id holder) *claim {
 	return l.byHolder[id]
 }
 
+// first returns the front of a line, which may be nil.
+func (l *claims) first() *list.Element {
+	if l == nil {
+		return nil
+	}
+	return l.line.Front()
+}
+
 // Hold inserts a held key as soon as the key is absent (K-60).
 func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.KVHoldRequestView) {
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Insert, Key: req.Key, Value: req.Value})
@@ -47,8 +56,9 @@ func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		return
 	}
 	c := &claim{
-		waiter: waiter{session: s, call: call, bytes: w.size()}, insert: w,
-		hold: &hold{route: w.route, key: w.key, holder: req.Holder, duration: domain.Ms(int64(req.TTL)), until: clock.Never},
+		waiter: waiter{session: s, call: call, bytes: w.size(), keepsPlace: req.Wait >= bounds.KVWaitMsMax},
+		insert: w,
+		hold:   &hold{route: w.route, key: w.key, holder: req.Holder, duration: domain.Ms(int64(req.TTL)), until: clock.Never},
 	}
 	full := d.Store.For(s.Family()).Refusal(store.Adding) // which does not stop a resend, because that writes nothing
 	var unread *family
@@ -106,7 +116,7 @@ func (f *family) holdAgain(c *claim, h *hold) {
 	}
 }
 
-// joinLine puts a claim at the end of its key's line, or in the place of the one that it resends.
+// joinLine puts a claim at the end of its key's line, or in the place of the one that it resends or continues.
 func (f *family) joinLine(c *claim) {
 	cell, id := c.insert.cell, c.hold.holder
 	if cell.claims == nil {
@@ -151,7 +161,7 @@ func (c *cell) noteVacancy(r row) {
 	c.keyspace.vacant[c] = struct{}{}
 }
 
-// serveClaims gives each absent key to its first claim, unless the keyspace is occupied. Claims go
+// serveClaims gives each absent key to its first waiting claim, unless the keyspace is occupied. Claims go
 // ahead of the line of writers, so that a row of transactions cannot keep a key without a holder.
 func (f *family) serveClaims(k *keyspace) {
 	if len(k.vacant) == 0 || k.occupied() {
@@ -159,8 +169,11 @@ func (f *family) serveClaims(k *keyspace) {
 	}
 	for cell := range k.vacant {
 		delete(k.vacant, cell)
-		for cell.claims != nil && !f.domain.live(cell.row).present() {
-			f.grant(cell.claims.line.Front().Value.(*claim))
+		for place := cell.claims.first(); place != nil && !f.domain.live(cell.row).present(); {
+			c := place.Value.(*claim)
+			if place = place.Next(); !c.answered {
+				f.grant(c)
+			}
 		}
 	}
 }

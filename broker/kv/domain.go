@@ -261,7 +261,7 @@ func (d *Domain) Sample() {
 	waiting, parked, held := 0, 0, int64(0)
 	for _, b := range d.All {
 		waiting += b.Family.WritersWaiting()
-		parked += b.Family.waiters.wheel.Len()
+		parked += b.Family.waiters.wheel.Len() - b.Family.waiters.answered
 		held += b.Family.holds.count
 	}
 	d.metrics.ParkedRequests.Set(float64(parked))

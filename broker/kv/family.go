@@ -151,6 +151,7 @@ func (f *family) add(t *transaction, call peer.Call) {
 	if t.committed = f.rows; t.readOnly { // the only writer needs no snapshot
 		t.snapshot, t.agedAt = f.Store.Snapshot(), now.Add(domain.Ms(f.Limits.KVTxAgeMs))
 		t.committed.reader = t.snapshot.Reader
+		t.seesHolds = f.holds.byKey[t.route.Path()] != nil
 	}
 	f.sessions[t.session.Number()] = append(f.sessions[t.session.Number()], t)
 	f.wheel.Add(t)

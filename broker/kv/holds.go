@@ -118,6 +118,42 @@ func (f *family) heldBy(path string, key []byte, id holder) *hold {
 	return nil
 }
 
+// holdEnd is when one version of a held key ends unless it is extended, as Unix time. The zero
+// value is that of a key which is not held.
+type holdEnd struct{ version, ms uint64 }
+
+// expiryOf returns the expiry that clients are told for a row of the key.
+func (e holdEnd) expiryOf(r row) uint64 {
+	if r.present() && r.version == e.version {
+		return e.ms
+	}
+	return r.expiresMs
+}
+
+func (f *family) holdEnd(path string, key []byte) holdEnd {
+	h := f.holds.byKey.get(path, codec.Alias(key))
+	if h == nil {
+		return holdEnd{}
+	}
+	left := h.duration
+	if h.durable() {
+		left = max(h.until.Sub(f.Clock.Now()), time.Millisecond)
+	}
+	return holdEnd{h.version, f.expiryAfter(uint64((left + time.Millisecond - 1).Milliseconds()))}
+}
+
+// holdEnds returns the holdEnd of each key by its index, or nil if the keyspace has no held key.
+func (f *family) holdEnds(path string, keys [][]byte) map[int]holdEnd {
+	if f.holds.byKey[path] == nil {
+		return nil
+	}
+	ends := make(map[int]holdEnd, len(keys))
+	for i, key := range keys {
+		ends[i] = f.holdEnd(path, key)
+	}
+	return ends
+}
+
 // loadHolds counts each duration from the moment when no earlier lifetime can extend it any more.
 func (d *Domain) loadHolds() error {
 	return d.Store.Each(store.KVHolds, func(k store.Key, value []byte) bool {

@@ -67,7 +67,7 @@ func (c client) expectReleased(r *storetest.Request, want bool) {
 func TestClaimsAreServedInTurn(t *testing.T) {
 	w, c := start(t, nil)
 	first := c.hold("k", 1)
-	if r := c.expectRead(c.sendRead("k"), "1"); r.Row.Version != first || r.ExpiresAt != 0 {
+	if r := c.expectRead(c.sendRead("k"), "1"); r.Row.Version != first {
 		t.Fatalf("the key is %+v", r)
 	}
 	c.expect(wire.CodeKVKeyExists, c.sendHold("k", 2, 0), nil)
@@ -99,6 +99,81 @@ func TestClaimsAreServedInTurn(t *testing.T) {
 	w.Advance(holdTime)
 	expectMetric(t, w, "fitz_kv_holds_expired_total", 3)
 	c.expectForgotten(w)
+}
+
+// K-60
+func TestLongWaitsKeepTheirPlace(t *testing.T) {
+	w, c := start(t, nil)
+	const longest = bounds.KVWaitMsMax
+	c.set("k", "ordinary")
+	claims := []*storetest.Request{
+		c.sendHold("k", 1, longest), c.sendHold("k", 2, longest), c.sendHold("k", 3, longest), c.sendHold("k", 4, longest),
+	}
+	w.Advance(10 * time.Second)
+	newcomer := c.sendHold("k", 5, longest)
+	w.Advance(20 * time.Second)
+	for _, claim := range claims {
+		c.expect(wire.CodeKVKeyExists, claim, nil)
+	}
+	expectMetric(t, w, "fitz_kv_parked_requests", 1)
+	w.Advance(4 * time.Second)
+	third := c.sendHold("k", 3, 10000)
+	c.set("k", "", remove)
+	c.granted(w, third) // the key does not wait for those that are away
+	second := c.sendHold("k", 2, longest)
+	c.expectReleased(c.sendRelease("k", 4), false)
+	w.Advance(time.Second)
+	late := c.sendHold("k", 1, longest)
+	for _, next := range []*storetest.Request{second, newcomer, late} {
+		c.set("k", "", remove)
+		c.granted(w, next)
+	}
+	w.Advance(holdTime)
+	expectMetric(t, w, "fitz_kv_parked_requests", 0)
+	c.expectForgotten(w)
+}
+
+// K-53, K-60: a copy or a sum of a held key must not block its successors for good.
+func TestHeldKeyReportsItsEnd(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	c := connect(t, w)
+	c.set("plain", "x")
+	end := uint64(storetest.Start.Add(holdTime).UnixMilli())
+	expectEnd := func(read *storetest.Request, value string) {
+		t.Helper()
+		if got := c.expectRead(read, value).ExpiresAt; got != end {
+			t.Fatalf("READ reports %d, want %d", got, end)
+		}
+		x := c.begin(readOnly)
+		for _, id := range []uint64{0, x.id} {
+			e := c.expectEntries(c.sendGetMany(id, "plain", "k", "none"), "x", value, absent).Entries
+			if e[0].ExpiresAt != 0 || e[1].ExpiresAt != end || e[2].ExpiresAt != 0 {
+				t.Fatalf("GET_MANY reports %+v, want %d", e, end)
+			}
+		}
+		c.expect(0, x.commit(), nil)
+	}
+	w.Stall()
+	claim, early := c.sendHold("k", 1, 0), c.sendRead("k")
+	w.Resume()
+	c.held(claim)
+	expectEnd(early, "1")
+	w.Advance(time.Second)
+	expectEnd(c.sendRead("k"), "1")
+	c.expect(0, c.sendExtend("k", 1), nil)
+	end += 1000
+	expectEnd(c.sendRead("k"), "1")
+
+	c.expectSum(c.sendIncrement("k", 1, 60000), 2)
+	expectEnd(c.sendRead("k"), "2")
+	claim = c.sendHold("k", 2, 30000)
+	w.Advance(holdTime - tick)
+	c.expectWaiting(w, claim)
+	w.Advance(2 * tick)
+	c.granted(w, claim)
+	c.set("k", "permanent")
+	end = 0
+	expectEnd(c.sendRead("k"), "permanent")
 }
 
 // K-60
@@ -203,8 +278,9 @@ func TestAnyWriteEndsAHold(t *testing.T) {
 	w.PowerCut(0)
 	c = connect(t, w)
 	expectMetric(t, w, "fitz_kv_held_keys", 2)
+	c.expectRead(c.sendRead("increment"), "2")
 	w.Advance(holdTime)
-	c.expectScan("", "commit=x increment=2 put=x write=x")
+	c.expectScan("", "commit=x put=x write=x")
 	c.expectForgotten(w)
 }
 

@@ -40,11 +40,13 @@ func (w *write) add(found row) (wire.Code, string) {
 }
 
 // incremented returns the row of an increment that has passed check, without its version. A key
-// that is present keeps its expiry and its attachment.
+// that is present keeps its expiry and its attachment. A held one expires when its hold would end.
 func (f *family) incremented(w *write) row {
-	r := row{value: strconv.AppendInt(nil, w.sum, 10), expiresMs: w.before.expiresMs, files: w.before.files}
+	r := row{value: strconv.AppendInt(nil, w.sum, 10), files: w.before.files}
 	if !w.before.present() {
 		r.expiresMs = f.expiryAfter(w.TTLMs)
+	} else {
+		r.expiresMs = f.holdEnd(w.route.Path(), w.key).expiryOf(w.before)
 	}
 	return r
 }

@@ -38,7 +38,13 @@ func (d *Domain) GetMany(s peer.Session, call peer.Call, r pattern.Route, req wi
 	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
 		if !t.readOnly {
 			d.Decline(s, call, wire.CodeKVInvalidRoute, "GET_MANY takes only a read-only transaction")
-		} else if reply, ok := t.family.readEntries(s, call, keys, t.committed.get); ok {
+			return
+		}
+		var held map[int]holdEnd
+		if t.seesHolds {
+			t.family.Do(func() { held = t.family.holdEnds(r.Path(), keys) })
+		}
+		if reply, ok := t.family.readEntries(s, call, keys, held, t.committed.get); ok {
 			s.Reply(call, reply)
 		}
 	})
@@ -49,9 +55,11 @@ func (d *Domain) GetMany(s peer.Session, call peer.Call, r pattern.Route, req wi
 func (d *Domain) getLatest(s peer.Session, call peer.Call, path string, keys [][]byte, bytes int) {
 	var f *family
 	var snapshot *store.Snapshot
+	var held map[int]holdEnd
 	early := map[string]row{}
 	accepted := d.Execute(s, call, store.Reading, bytes, func(entered *family, _ clock.Instant) {
 		f, snapshot = entered, d.Store.Snapshot()
+		held = f.holdEnds(path, keys)
 		for _, key := range keys {
 			if r, found := f.inFlight(path, key); found {
 				early[string(key)] = r
@@ -62,7 +70,7 @@ func (d *Domain) getLatest(s peer.Session, call peer.Call, path string, keys [][
 		return
 	}
 	stored := rows{reader: snapshot.Reader, legacy: f.rows.legacy}
-	reply, ok := f.readEntries(s, call, keys, func(key []byte) (row, error) {
+	reply, ok := f.readEntries(s, call, keys, held, func(key []byte) (row, error) {
 		if r, found := early[string(key)]; found {
 			return r, nil
 		}
@@ -78,7 +86,9 @@ func (d *Domain) getLatest(s peer.Session, call peer.Call, path string, keys [][
 
 // readEntries returns the reply for as many keys as fit. Like a page of SCAN, it ends before a key
 // that cannot be given. False: that is the first, and the request is answered. It needs no lock.
-func (f *family) readEntries(s peer.Session, call peer.Call, keys [][]byte, get func([]byte) (row, error)) (value []byte, ok bool) {
+func (f *family) readEntries(
+	s peer.Session, call peer.Call, keys [][]byte, held map[int]holdEnd, get func([]byte) (row, error),
+) (value []byte, ok bool) {
 	var reply wire.KVGetManyReply
 	var err error
 	room := bounds.ReplyValueMax - entriesFrame
@@ -102,7 +112,7 @@ func (f *family) readEntries(s peer.Session, call peer.Call, keys [][]byte, get 
 			break
 		}
 		reply.Files = domain.ListFiles(reply.Files, i, files)
-		reply.Entries = append(reply.Entries, wire.KVFoundEntry{Version: r.version, Value: r.value, ExpiresAt: r.expiresMs})
+		reply.Entries = append(reply.Entries, wire.KVFoundEntry{Version: r.version, Value: r.value, ExpiresAt: held[i].expiryOf(r)})
 	}
 	switch {
 	case err == nil || len(reply.Entries) > 0:

@@ -26,15 +26,16 @@ func (d *Domain) Read(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	defer lookups.Put(l)
 	l.bytes = store.KVRows.AppendKey(l.bytes[:0], s.Family(), r.Path(), req.Key)
 	var f *family
+	var done uint64
+	var held holdEnd
 	d.Execute(s, call, store.Reading, len(l.bytes), func(entered *family, _ clock.Instant) {
 		if !entered.readInFlight(s, call, r.Path(), l.bytes) {
-			f = entered
+			f, done, held = entered, entered.doneVersion.Load(), entered.holdEnd(r.Path(), l.bytes)
 		}
 	})
 	if f == nil {
 		return
 	}
-	done := f.doneVersion.Load()
 	found, err := f.rows.get(l.bytes)
 	if err != nil {
 		d.DeclineCorrupt(s, call, "the key")
@@ -42,23 +43,24 @@ func (d *Domain) Read(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	}
 	if !found.present() || found.version > done { // the store may show a write that began meanwhile and is not durable yet
 		answered := false
-		f.Do(func() { answered = f.readInFlight(s, call, r.Path(), l.bytes) })
+		f.Do(func() { answered, held = f.readInFlight(s, call, r.Path(), l.bytes), f.holdEnd(r.Path(), l.bytes) })
 		if answered {
 			return
 		}
 	}
-	f.answerRead(s, call, l, found)
+	f.answerRead(s, call, l, found, held)
 }
 
 // answerRead replies with a row unless that has expired. It needs no lock.
-func (f *family) answerRead(s peer.Session, call peer.Call, l *lookup, r row) {
+func (f *family) answerRead(s peer.Session, call peer.Call, l *lookup, r row, held holdEnd) {
 	r = f.domain.live(r)
 	files, ok := f.listFiles(s, call, r)
 	if !ok {
 		return
 	}
 	l.read = wire.KVReadReply{
-		Row: wire.KVRow{Version: r.version, Value: r.value}, HasRow: r.present(), ExpiresAt: r.expiresMs, Files: files, HasFiles: len(files) > 0,
+		Row: wire.KVRow{Version: r.version, Value: r.value}, HasRow: r.present(), ExpiresAt: held.expiryOf(r),
+		Files: files, HasFiles: len(files) > 0,
 	}
 	l.bytes = domain.Append(l.bytes[:0], &l.read)
 	l.read.Row.Value = nil
@@ -78,7 +80,8 @@ func (f *family) listFiles(s peer.Session, call peer.Call, r row) (list []wire.K
 func (f *family) readInFlight(s peer.Session, call peer.Call, path string, key []byte) bool {
 	latest, found := f.inFlight(path, key)
 	if found {
-		f.afterWrites(s, call, func(call peer.Call) { f.answerRead(s, call, new(lookup), latest) })
+		held := f.holdEnd(path, key)
+		f.afterWrites(s, call, func(call peer.Call) { f.answerRead(s, call, new(lookup), latest, held) })
 	}
 	return found
 }

@@ -23,6 +23,7 @@ type transaction struct {
 	route     pattern.Route
 	readOnly  bool
 	snapshot  *store.Snapshot // of a read-only one
+	seesHolds bool            // its snapshot has held keys
 	committed rows
 	keyspace  *keyspace // of a read-write one
 	waits     bool      // it came with BEGIN_WAIT

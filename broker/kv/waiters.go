@@ -1,6 +1,8 @@
 package kv
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -15,11 +17,18 @@ type waiter struct {
 	deadline clock.Instant
 	bytes    int // that it keeps while it is parked
 
+	// One that keepsPlace stays in its line for placeKept after its deadline, as answered. It counts
+	// for the limits of parked requests meanwhile.
+	keepsPlace, answered bool
+
 	leave   func() // takes it out of the line in which it waits
 	timeOut func() // answers it at its deadline, before leave
 
 	links domain.WheelLinks[*waiter]
 }
+
+// placeKept is the time in which a client can continue a wait that kv_wait_ms_max has ended.
+const placeKept = 5 * time.Second
 
 func (w *waiter) Links() *domain.WheelLinks[*waiter] { return &w.links }
 func (w *waiter) Due() clock.Instant                 { return w.deadline }
@@ -31,6 +40,7 @@ type waiters struct {
 	sessions map[uint64]map[*waiter]struct{} // by session number
 	wheel    domain.Wheel[*waiter]
 	bytes    int64
+	answered int // of those in the wheel
 }
 
 // await parks a waiter that is in its line. One without a wait, or without room, is answered and leaves.
@@ -65,26 +75,39 @@ func (f *family) dismiss(w *waiter) {
 		}
 		t.wheel.Remove(w)
 		t.bytes -= w.charge()
+		if w.answered {
+			t.answered--
+		}
 	}
 	w.leave()
 }
 
 func (f *family) fail(w *waiter, code wire.Code, text string) {
-	f.Decline(w.session, w.call, code, text)
+	if !w.answered {
+		f.Decline(w.session, w.call, code, text)
+	}
 	f.dismiss(w)
 }
 
 func (f *family) expireWaiters(now clock.Instant) {
 	for w := range f.waiters.wheel.Expired(now, bounds.StorageSliceMax) {
-		w.timeOut()
-		f.dismiss(w)
+		if !w.answered {
+			w.timeOut()
+		}
+		if w.answered || !w.keepsPlace {
+			f.dismiss(w)
+			continue
+		}
+		w.answered, w.deadline = true, now.Add(placeKept)
+		f.waiters.answered++
+		f.waiters.wheel.Add(w)
 	}
 }
 
 // cancelWaiter fails the waiter of a call as cancelled, and reports whether there was one.
 func (f *family) cancelWaiter(s peer.Session, call peer.Call) bool {
 	for w := range f.waiters.sessions[s.Number()] {
-		if w.call.Label == call.Label {
+		if w.call.Label == call.Label && !w.answered {
 			f.fail(w, wire.CodeRequestCancelled, wire.TextCancelled)
 			return true
 		}

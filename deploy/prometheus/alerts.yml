@@ -376,9 +376,10 @@ groups:
         expr: increase(fitz_stream_consumer_removed_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "A stream consumer at {{ $labels.instance }} has missed records"
+          summary: "A stream consumer at {{ $labels.instance }} may have missed records"
           description: >-
-            Retention or a deletion removed records before they became jobs. The log and fitz stream consumer ls name the consumer.
+            Retention or a deletion removed up to {{ $value | humanize }} records before they became jobs; some may not have matched
+            the consumer's selector or filter. The log and fitz stream consumer ls name the consumer.
 
       - alert: FitzConsumerStopped
         expr: fitz_stream_consumer_stopped_seconds >= 300

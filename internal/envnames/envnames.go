@@ -26,8 +26,11 @@ var unadvertised = []string{
 	"FITZ_PEERS_PINNED", "FITZ_REALTIME_WORKER", "FITZ_REQUESTS", "FITZ_SCHEDULES", "FITZ_SEED",
 }
 
-// prefixes start further names of tests, and those that Kubernetes sets in every pod for a service named fitz.
-var prefixes = []string{"FITZ_TEST_", "FITZ_CONFORMANCE_", "FITZ_SERVICE_", "FITZ_PORT_"}
+// HeaderPrefix starts the variables in which the CLI passes a job's headers to a command.
+const HeaderPrefix = "FITZ_HEADER_"
+
+// prefixes start those, further names of tests, and those that Kubernetes sets in every pod for a service named fitz.
+var prefixes = []string{HeaderPrefix, "FITZ_TEST_", "FITZ_CONFORMANCE_", "FITZ_SERVICE_", "FITZ_PORT_"}
 
 // Warnings returns one line for each unknown FITZ_ variable that has a value. environ has the form of os.Environ. No
 // value is shown, because it could be a secret.

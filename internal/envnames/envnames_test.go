@@ -14,7 +14,8 @@ import (
 
 func TestUnknownVariablesGetTheNearestName(t *testing.T) {
 	got := envnames.Warnings([]string{"PATH=/bin", "FITZ_DATADIR=hush", "FITZ_ULR=x", "FITZ_COLOUR=1", "FITZ_EMPTY=", "FITZ_PORT=1",
-		"FITZ_PORT=tcp://10.0.0.1:4191", "FITZ_SERVICE_HOST=10.0.0.1", "FITZ_TOKEN_FILE=f", "FITZ_BROKER_BINARY=f", "FITZ_STORAGE_PATH=d"})
+		"FITZ_PORT=tcp://10.0.0.1:4191", "FITZ_SERVICE_HOST=10.0.0.1", "FITZ_TOKEN_FILE=f", "FITZ_BROKER_BINARY=f", "FITZ_STORAGE_PATH=d",
+		"FITZ_HEADER_FITZ_TYPE=paid"})
 	want := []string{
 		"unknown variable FITZ_DATADIR is ignored; did you mean FITZ_DATA_DIR?",
 		"unknown variable FITZ_ULR is ignored; did you mean FITZ_URL?",

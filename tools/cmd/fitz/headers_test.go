@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -50,4 +51,21 @@ func TestCallHasHeaders(t *testing.T) {
 		step{line: "rpc call rpc://r/echo", out: "map[]"},
 		step{line: "rpc call rpc://r/echo --header =1", code: exitUsage, message: "NAME=VALUE"},
 	)
+}
+
+func TestWorkPassesHeaders(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.ok("stream consumer create queue://r/a/q --from stream://r/a/*", "")
+	s.ok("stream append stream://r/a/k x --type paid --header fitz_type=other --header Trace.id=a=b --header nul=\x00 "+
+		"--header A=1 --header a.b=1 --header a_b=2", "")
+	worker := s.start("queue work queue://r/a/q --json -- sh -c env~|~grep~^FITZ_HEADER_~|~grep~-v~TIME~|~LC_ALL=C~sort")
+	worker.next("FITZ_HEADER_A=1", "FITZ_HEADER_FITZ_OFFSET=0", "FITZ_HEADER_FITZ_STREAM=stream://r/a/k",
+		"FITZ_HEADER_FITZ_TYPE=paid", "FITZ_HEADER_TRACE_ID=a=b")
+	worker.messages.line(`{"headers_left_out":["a.b","a_b","fitz_type","nul"]`)
+	worker.signal(os.Interrupt)
+	worker.end(exitOK)
+	if got := fmt.Sprint(withoutHeaders([]string{"FITZ_HEADER_A=1", "FITZ_URL=u"})); got != "[FITZ_URL=u]" {
+		t.Errorf("a command inherits %s", got)
+	}
 }

@@ -33,7 +33,8 @@ type kvExportCmd struct {
 func (*kvExportCmd) Help() string {
 	return `The output is that of "fitz kv ls --json", with expires_at for each key that has a TTL: a snapshot of all keys and values, without
 versions. It must be read within kv_tx_age_ms, and is complete only if the exit code is 0. Expiry times are read just after the
-snapshot, and standard error counts the keys that have changed in between.
+snapshot, and standard error counts the keys that have changed in between. A held key is exported as one that expires when its hold
+would end.
 
 With --attachment-dir, attachment_file names each key's file, and the output begins when all files are complete. Without it, standard
 error counts the attachments that are left out.`

@@ -132,3 +132,20 @@ func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 		},
 	)
 }
+
+func TestCopyOfAHeldKeyExpires(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	client, err := fitz.Connect(t.Context(), s.proxy.url())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if _, err := client.KV().Hold(t.Context(), "kv://r/a/k", "leader", []byte("me"), time.Hour, nil); err != nil {
+		t.Fatal(err)
+	}
+	s.ok("kv import kv://r/a/copy", s.ok("kv export kv://r/a/k", ""))
+	if left := time.Until(s.expiry("kv://r/a/copy leader")); left.Round(time.Hour) != time.Hour {
+		t.Errorf("the copy expires in %v", left)
+	}
+}

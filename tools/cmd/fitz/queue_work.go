@@ -29,6 +29,10 @@ func (*workCmd) Help() string {
 (0 without a limit) in its environment. Exit status 0 completes the message. Any other causes a redelivery with exponential backoff, and the broker records the
 status and the end of standard error as the reason.
 
+Each header is a variable too, in upper case and with _ for other characters than letters and digits: fitz-offset is
+FITZ_HEADER_FITZ_OFFSET. A value with NUL is left out with a warning. So are names that collide, except one in lower case with
+hyphens.
+
 A command that has run for a second survives lost connections and broker restarts. If the broker stays unreachable until
 the reservation expires, or if fitz is killed, the command and its children are killed. The message is then redelivered
 with the same ID, so the work may be done twice.
@@ -57,6 +61,7 @@ func (c *workCmd) Run(a *app) error {
 			return usage("--reject-on must be an exit status from 1 to 255, not %d", status)
 		}
 	}
+	a.environ = withoutHeaders(a.environ)
 	return a.work(c.Command, c.consume)
 }
 
@@ -105,9 +110,10 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	if c.Result {
 		pass = func(r io.Reader) error { return w.printLines(io.TeeReader(r, &output)) }
 	}
-	err := w.runAttached(limited, m.Body, m.Attachment, pass, "FITZ_ROUTE="+m.Route,
+	variables := append(headerVariables(w.log, m), "FITZ_ROUTE="+m.Route,
 		fmt.Sprint("FITZ_MESSAGE_ID=", m.ID),
 		fmt.Sprint("FITZ_ATTEMPT=", m.Attempt), fmt.Sprint("FITZ_MAX_ATTEMPTS=", m.MaxAttempts))
+	err := w.runAttached(limited, m.Body, m.Attachment, pass, variables...)
 	if err == nil && c.Result {
 		setResult(w.log, m, &output)
 	}

@@ -12,8 +12,8 @@ import (
 
 // lagHelp explains the counts of a consumer (S-94).
 const lagHelp = `The lag is the unread offsets plus the unfinished jobs of the queue. Unread offsets include records that will not
-match. Removed counts those that retention or deletion took before they were read. The state is reading, or names why
-the consumer has stopped: window_full, queue_full or corrupt.`
+match. Removed counts those that retention or deletion took before they were read, so up to that many jobs are
+missing. The state is reading, or names why the consumer has stopped: window_full, queue_full or corrupt.`
 
 type consumerLsCmd struct {
 	Selector string      `arg:"" optional:"" default:"queue://**" help:"The queues: queue://realm/area/resource, where * matches one segment and ** any number."`
