@@ -208,3 +208,21 @@ func TestShareCountsItsEarlierParts(t *testing.T) {
 	equal(t, "readable", w.list(1)[log].Next, 3)
 	w.expect(from("r/a/*", 0), "a b c d @5")
 }
+
+// S-72, S-74
+func TestLongWaitsAreClamped(t *testing.T) {
+	w := newWorld(t, func(l *bounds.Limits) { l.StreamSessionIdleMs = 2 * bounds.WriterWaitMsMax })
+	w.begin(log)
+	const forever = 1<<32 - 1
+	batch, read := to(log, "x"), after(log, 0)
+	batch.Wait, read.Wait = forever, forever
+	appending, fetching := w.sendBatch(batch), w.sendFetch(read)
+	beginning := w.Send(wire.TypeStreamBeginWait, &wire.StreamBeginWaitRequest{Route: scheme + log, Wait: forever})
+	w.Advance(domain.Ms(bounds.StreamFetchWaitMsMax) + domain.WheelTick)
+	equal(t, "FETCH", fetching.Answered(), true)
+	w.Advance(domain.Ms(bounds.WriterWaitMsMax - bounds.StreamFetchWaitMsMax))
+	for _, writer := range []*storetest.Request{appending, beginning} {
+		equal(t, "answered", writer.Answered(), true)
+		equal(t, "code", writer.Result(nil), wire.CodeStreamSessionAlreadyActive)
+	}
+}
