@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/santhosh-tekuri/jsonschema/v5"
@@ -27,6 +28,7 @@ import (
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -431,6 +433,10 @@ func (d *described) checkData() {
 	storeRecordAndGroup(t, filled)
 	err := connectSDK(t, filled).Stream().CreateConsumer(t.Context(), "queue://acme/jobs/fed", "stream://acme/orders/*", nil)
 	if err != nil {
+		t.Fatal(err)
+	}
+	day := &fitz.StreamSetRetentionOptions{MaxAge: new(24 * time.Hour)}
+	if _, err := connectSDK(t, filled).Stream().SetRetention(t.Context(), "stream://acme/orders/kept", day); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range dataPaths {
