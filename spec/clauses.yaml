@@ -300,7 +300,7 @@ clauses:
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
   K-37: {proof: [{scenario: kv/KV-SDK-CHANGES}, {scenario: kv/KV-SDK-CHANGES-RESET}]}
   K-38: {proof: [{scenario: kv/KV-SDK-MANY}, {scenario: kv/KV-SDK-INCREMENT}, {scenario: client/CONTROL-OLD-BROKER}]}
-  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: client/CONTROL-OLD-BROKER}]}
+  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: kv/KV-SDK-HOLD-OUTAGE}, {scenario: kv/KV-SDK-HOLD-BUSY}, {scenario: client/CONTROL-OLD-BROKER}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}

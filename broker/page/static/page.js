@@ -2773,6 +2773,8 @@ function waitOf({ limits: limits2 }) {
 
 // ../../generated/typescript/src/core/engine.ts
 var failoverSessionMs = 1e3;
+var redialFraction = 4;
+var redialFloorMs = 100;
 var Engine = class {
   platform;
   options;
@@ -2923,7 +2925,8 @@ var Engine = class {
     for (; ; failures++) {
       const refused2 = codeOf(reason) === "auth.rejected";
       const delay = refused2 ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
-      await sleep(this.clock, delay, this.life);
+      const leftMs = Math.min(...Array.from(this.services.values(), (service) => service.timeLeftMs?.() ?? Infinity));
+      await sleep(this.clock, Math.min(delay, Math.max(leftMs / redialFraction, redialFloorMs)), this.life);
       try {
         return await this.#dial();
       } catch (error) {
@@ -3647,6 +3650,134 @@ var noticeFeed = {
 var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
 var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
 
+// ../../generated/typescript/src/base/expiry.ts
+function expiry(sent, ttlMs) {
+  return sent + ttlMs - marginMs(ttlMs);
+}
+function marginMs(ttlMs) {
+  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
+}
+
+// ../../generated/typescript/src/core/tenure.ts
+function checkThrottling({ platform: platform2 }, noun, ttlMs) {
+  const safeTtlMs = (platform2.page?.timersMs ?? 0) * renewFraction;
+  if (ttlMs >= safeTtlMs) return;
+  const limit = `a page in the background may renew a ${noun} of less than ${safeTtlMs / 1e3} s too late`;
+  throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
+}
+var Tenure = class {
+  engine;
+  life = new AbortController();
+  state = "held";
+  lost;
+  deadline = 0;
+  #autoRenew;
+  #ttlMs = 0;
+  #failures = 0;
+  // of renewals in a row
+  #turn = Promise.resolve();
+  // the last renewal: the deadline of the broker is that of the last one
+  #stopExpiry = () => {
+  };
+  #stopRenewal = () => {
+  };
+  constructor(engine, autoRenew) {
+    this.engine = engine;
+    this.#autoRenew = autoRenew;
+    lookFirst(this.life.signal, () => this.look());
+  }
+  /** Sets the times after a request of that instant has succeeded. */
+  renewed(sent, ttlMs) {
+    this.#ttlMs = ttlMs;
+    this.#failures = 0;
+    this.#expireAt(expiry(sent, ttlMs));
+    this.#renewAt(sent + this.engine.spread(ttlMs / renewFraction, renewJitter));
+  }
+  #expireAt(deadline) {
+    this.deadline = deadline;
+    this.#stopExpiry();
+    this.#stopExpiry = this.#at(deadline, () => this.look());
+  }
+  #renewAt(instant2) {
+    this.#stopRenewal();
+    if (this.#autoRenew) this.#stopRenewal = this.#at(instant2, () => this.renewNow());
+  }
+  /** Renews in the background. A failure is retried until the deadline. */
+  renewNow() {
+    this.#stopRenewal();
+    this.renew(void 0, this.life.signal).catch(() => {
+    });
+  }
+  #at(instant2, fn) {
+    const { clock } = this.engine;
+    return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
+  }
+  /** Ends a tenure whose deadline has passed although no timer has come yet (L-104). */
+  look() {
+    if (this.state === "held" && this.isOver) this.expired();
+  }
+  /** The time until the deadline, or 0 once the tenure has ended. */
+  get remainingMs() {
+    this.look();
+    return this.state === "held" ? this.deadline - this.engine.clock.now() : 0;
+  }
+  /**
+   * Sends one renewal and acts on its result. A failure does not end the tenure, the deadline does, unless the broker
+   * answers that it is gone (L-97). Without a ttl it uses that of the renewal before it, which may still be in flight.
+   */
+  async renew(ttlMs, signal) {
+    const before = this.#turn;
+    const turn = new Deferred();
+    this.#turn = turn.promise;
+    try {
+      await orAbort(before, signal);
+      await this.#renew(ttlMs ?? this.#ttlMs, signal);
+    } finally {
+      before.then(() => turn.resolve());
+    }
+  }
+  async #renew(ttlMs, signal) {
+    const { engine } = this;
+    signal.throwIfAborted();
+    const sent = engine.clock.now();
+    const before = this.deadline;
+    this.#expireAt(Math.min(before, expiry(sent, ttlMs)));
+    try {
+      const grant2 = await this.send(ttlMs, signal);
+      if (this.isOver) return;
+      this.renewed(sent, ttlMs);
+      this.granted?.(grant2);
+    } catch (error) {
+      this.failed(error);
+      if (!this.isOver) {
+        if (error instanceof FitzError && error.outcome === "rejected") this.#expireAt(before);
+        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
+      }
+      throw error;
+    }
+  }
+  get isOver() {
+    return this.state !== "held" || this.engine.clock.now() >= this.deadline;
+  }
+  /** Sets the final state and stops the timers. The caller then aborts `life`. False: the tenure had ended. */
+  stop(lost) {
+    if (this.state !== "held") return false;
+    this.state = lost === void 0 ? "released" : "lost";
+    this.lost = lost;
+    this.#stopExpiry();
+    this.#stopRenewal();
+    return true;
+  }
+  /**
+   * Releases what has expired here. The broker may count it as held for long: a renewal whose answer did not come has
+   * moved its deadline. The margin is the program's, to end its work before others begin.
+   */
+  afterMargin(release2) {
+    this.engine.later(marginMs(this.#ttlMs), () => void release2().catch(() => {
+    }));
+  }
+};
+
 // ../../generated/typescript/src/gen/lease.ts
 var LeaseGrantKind = {
   /** The lease was granted. */
@@ -4000,128 +4131,6 @@ var LeaseMethods = class {
       route
     });
     return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, $request, options.signal));
-  }
-};
-
-// ../../generated/typescript/src/base/expiry.ts
-function expiry(sent, ttlMs) {
-  return sent + ttlMs - marginMs(ttlMs);
-}
-function marginMs(ttlMs) {
-  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
-}
-
-// ../../generated/typescript/src/core/tenure.ts
-var Tenure = class {
-  engine;
-  life = new AbortController();
-  state = "held";
-  lost;
-  deadline = 0;
-  #autoRenew;
-  #ttlMs = 0;
-  #failures = 0;
-  // of renewals in a row
-  #turn = Promise.resolve();
-  // the last renewal: the deadline of the broker is that of the last one
-  #stopExpiry = () => {
-  };
-  #stopRenewal = () => {
-  };
-  constructor(engine, autoRenew) {
-    this.engine = engine;
-    this.#autoRenew = autoRenew;
-    lookFirst(this.life.signal, () => this.look());
-  }
-  /** Sets the times after a request of that instant has succeeded. */
-  renewed(sent, ttlMs) {
-    this.#ttlMs = ttlMs;
-    this.#failures = 0;
-    this.#expireAt(expiry(sent, ttlMs));
-    this.#renewAt(sent + this.engine.spread(ttlMs / renewFraction, renewJitter));
-  }
-  #expireAt(deadline) {
-    this.deadline = deadline;
-    this.#stopExpiry();
-    this.#stopExpiry = this.#at(deadline, () => this.look());
-  }
-  #renewAt(instant2) {
-    this.#stopRenewal();
-    if (this.#autoRenew) this.#stopRenewal = this.#at(instant2, () => this.renewNow());
-  }
-  /** Renews in the background. A failure is retried until the deadline. */
-  renewNow() {
-    this.#stopRenewal();
-    this.renew(void 0, this.life.signal).catch(() => {
-    });
-  }
-  #at(instant2, fn) {
-    const { clock } = this.engine;
-    return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
-  }
-  /** Ends a tenure whose deadline has passed although no timer has come yet (L-104). */
-  look() {
-    if (this.state === "held" && this.isOver) this.expired();
-  }
-  /** The time until the deadline, or 0 once the tenure has ended. */
-  get remainingMs() {
-    this.look();
-    return this.state === "held" ? this.deadline - this.engine.clock.now() : 0;
-  }
-  /**
-   * Sends one renewal and acts on its result. A failure does not end the tenure, the deadline does, unless the broker
-   * answers that it is gone (L-97). Without a ttl it uses that of the renewal before it, which may still be in flight.
-   */
-  async renew(ttlMs, signal) {
-    const before = this.#turn;
-    const turn = new Deferred();
-    this.#turn = turn.promise;
-    try {
-      await orAbort(before, signal);
-      await this.#renew(ttlMs ?? this.#ttlMs, signal);
-    } finally {
-      before.then(() => turn.resolve());
-    }
-  }
-  async #renew(ttlMs, signal) {
-    const { engine } = this;
-    signal.throwIfAborted();
-    const sent = engine.clock.now();
-    const before = this.deadline;
-    this.#expireAt(Math.min(before, expiry(sent, ttlMs)));
-    try {
-      const grant2 = await this.send(ttlMs, signal);
-      if (this.isOver) return;
-      this.renewed(sent, ttlMs);
-      this.granted?.(grant2);
-    } catch (error) {
-      this.failed(error);
-      if (!this.isOver) {
-        if (error instanceof FitzError && error.outcome === "rejected") this.#expireAt(before);
-        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
-      }
-      throw error;
-    }
-  }
-  get isOver() {
-    return this.state !== "held" || this.engine.clock.now() >= this.deadline;
-  }
-  /** Sets the final state and stops the timers. The caller then aborts `life`. False: the tenure had ended. */
-  stop(lost) {
-    if (this.state !== "held") return false;
-    this.state = lost === void 0 ? "released" : "lost";
-    this.lost = lost;
-    this.#stopExpiry();
-    this.#stopRenewal();
-    return true;
-  }
-  /**
-   * Releases what has expired here. The broker may count it as held for long: a renewal whose answer did not come has
-   * moved its deadline. The margin is the program's, to end its work before others begin.
-   */
-  afterMargin(release2) {
-    this.engine.later(marginMs(this.#ttlMs), () => void release2().catch(() => {
-    }));
   }
 };
 
@@ -5299,11 +5308,7 @@ var LeaseClient = class extends LeaseMethods {
       checkSubject(leaseAcquire, route);
       checkTtl(ttlMs);
       checkSeconds("waitMs", waitMs, 0, Number.MAX_SAFE_INTEGER);
-      const safeTtlMs = (engine.platform.page?.timersMs ?? 0) * renewFraction;
-      if (autoRenew && ttlMs < safeTtlMs && !options.allowThrottledRenewal) {
-        const limit = `a page in the background may renew a lease of less than ${safeTtlMs / 1e3} s too late`;
-        throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
-      }
+      if (autoRenew && !options.allowThrottledRenewal) checkThrottling(engine, "lease", ttlMs);
       leases.acquiring++;
       try {
         const began = engine.clock.now();

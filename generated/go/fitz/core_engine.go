@@ -194,7 +194,7 @@ func (c *engine) wake() {
 // redial opens a session after a failure, however many attempts it takes. The error is that of ctx.
 func (c *engine) redial(ctx context.Context, reason error, failures int) (*session, error) {
 	for ; ; failures++ {
-		if err := sleep(ctx, c.clock, c.redialDelay(reason, failures)); err != nil {
+		if err := sleep(ctx, c.clock, min(c.redialDelay(reason, failures), c.redialCap())); err != nil {
 			return nil, err
 		}
 		s, err := c.dial(ctx)
@@ -214,6 +214,21 @@ func (c *engine) redialDelay(reason error, attempt int) time.Duration {
 		return c.delay(sdk.DefaultTokenBackoff, c.refusals-1)
 	}
 	return c.delay(sdk.DefaultReconnectBackoff, attempt)
+}
+
+// An attempt to connect comes within this part of the time that a service has left, but need not come before the floor.
+const (
+	redialFraction = 4
+	redialFloor    = 100 * time.Millisecond
+)
+
+// redialCap is the longest delay, so that the backoff does not sleep past the deadline of a held key (K-39).
+func (c *engine) redialCap() time.Duration {
+	left := never
+	for _, v := range c.services {
+		left = min(left, v.timeLeft())
+	}
+	return max(left/redialFraction, redialFloor)
 }
 
 // delay returns the delay before an attempt, counted from 0. Half of it is random.

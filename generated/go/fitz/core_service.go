@@ -5,6 +5,7 @@ package fitz
 import (
 	"fmt"
 	"maps"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -26,6 +27,8 @@ type service interface {
 	ending(s *session)
 	// ended follows ending without the lock. The session's registrations and requests fail afterwards.
 	ended(s *session, reason error)
+	// timeLeft returns how long the service can be without a session before it loses something, or never.
+	timeLeft() time.Duration
 }
 
 // receiver handles an uncorrelated record in the goroutine that reads, and must not wait. An error ends the session.
@@ -37,12 +40,13 @@ type receivers map[wire.MessageType]receiver
 // baseService is a service that does nothing. A domain embeds it, and overrides what it needs.
 type baseService struct{ engine *engine }
 
-func (baseService) receivers() receivers   { return nil }
-func (baseService) opening(*session, bool) {}
-func (baseService) opened(*session)        {}
-func (baseService) busy(*session) bool     { return false }
-func (baseService) ending(*session)        {}
-func (baseService) ended(*session, error)  {}
+func (baseService) receivers() receivers    { return nil }
+func (baseService) opening(*session, bool)  {}
+func (baseService) opened(*session)         {}
+func (baseService) busy(*session) bool      { return false }
+func (baseService) ending(*session)         {}
+func (baseService) ended(*session, error)   {}
+func (baseService) timeLeft() time.Duration { return never }
 
 // setServices gives an engine its services.
 func (c *engine) setServices(services ...service) {

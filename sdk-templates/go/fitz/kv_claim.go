@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -81,6 +82,19 @@ func (k *KVClient) opened(*session) {
 			held.renewalDue()
 		}
 	}
+}
+
+// timeLeft returns the time until the first held key is lost.
+func (k *KVClient) timeLeft() time.Duration {
+	left := never
+	for _, held := range k.claims.all() {
+		if held != nil && held.life.Err() == nil {
+			held.mu.Lock()
+			left = min(left, held.deadline-k.engine.clock.Now())
+			held.mu.Unlock()
+		}
+	}
+	return left
 }
 
 // forget ends a claim that needs no further request.

@@ -24,7 +24,8 @@ type HoldOptions struct {
 // key outlasts reconnects, restarts and failovers that are shorter than its remaining time.
 //
 // The value must fit one record. ctx limits only the wait: when it ends, its error is returned at once, and a key that
-// was inserted meanwhile is released. Hold fails with conn.unsupported if the broker lacks the capability kv_control.
+// was inserted meanwhile is released. Hold fails with conn.unsupported if the broker lacks the capability kv_control,
+// and with kv.busy if the broker gives no other answer for the request timeout.
 func (k *KVClient) Hold(
 	ctx context.Context, route, key string, value []byte, ttl time.Duration, o *HoldOptions,
 ) (_ *HeldKey, err error) {
@@ -70,6 +71,8 @@ type holdAttempt struct {
 	left      time.Duration // of the wait
 	sends     int           // of HOLD
 	maybeHeld bool          // the broker may have inserted the key for this holder
+	busyIn    *session      // whose latest answer was kv.busy
+	busySince time.Duration // when it began to answer so
 }
 
 // check reports an argument that is out of range.
@@ -105,6 +108,9 @@ func (a *holdAttempt) run(ctx context.Context) (*HeldKey, error) {
 		spend(0)
 		wait := min(a.left, bounds.KVWaitMsMax*time.Millisecond)
 		held, err := a.ask(ctx, s, wait)
+		if a.staysBusy(s, err) {
+			return nil, err
+		}
 		switch code := CodeOf(err); {
 		case err == nil:
 			return held, nil
@@ -130,6 +136,19 @@ func (a *holdAttempt) run(ctx context.Context) (*HeldKey, error) {
 		}
 		failures++
 	}
+}
+
+// staysBusy notes a result, and reports whether its session has answered only kv.busy for the request timeout.
+func (a *holdAttempt) staysBusy(s *session, err error) bool {
+	c := a.kv.engine
+	if CodeOf(err) != sdk.CodeKVBusy {
+		a.busyIn = nil
+		return false
+	}
+	if a.busyIn != s {
+		a.busyIn, a.busySince = s, c.clock.Now()
+	}
+	return c.clock.Now()-a.busySince >= c.options.limits.RequestTimeout
 }
 
 // promptGrant is the longest time in which a HOLD counts as answered without waiting.

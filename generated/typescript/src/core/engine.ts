@@ -34,6 +34,11 @@ type TicketSource = (main: Session, signal: AbortSignal) => Promise<string | und
  */
 const failoverSessionMs = 1000;
 
+/** An attempt to connect comes within this part of the time that a service has left, as for a held key (K-39). */
+const redialFraction = 4;
+/** The shortest delay that a service can cause. */
+const redialFloorMs = 100;
+
 /** What an engine needs from the layers above it. */
 export interface Wiring {
   /** Finishes what is running in a session that the broker will close. The engine leaves the session afterwards. */
@@ -198,7 +203,8 @@ export class Engine {
       // After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not at once.
       const refused = codeOf(reason) === 'auth.rejected';
       const delay = refused ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
-      await sleep(this.clock, delay, this.life);
+      const leftMs = Math.min(...Array.from(this.services.values(), (service) => service.timeLeftMs?.() ?? Infinity));
+      await sleep(this.clock, Math.min(delay, Math.max(leftMs / redialFraction, redialFloorMs)), this.life);
       try {
         return await this.#dial();
       } catch (error) {

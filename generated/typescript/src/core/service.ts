@@ -18,6 +18,8 @@ export interface Service {
   busy?(session: Session): boolean;
   /** Returns how many bytes the service can write without waiting for the broker to read. */
   unsentMax?(): number;
+  /** Returns how long the service can be without a session before it loses something. */
+  timeLeftMs?(): number;
   /** Called when a session has ended, before its requests fail. A session that was never opened can end too. */
   ended?(session: Session, reason: unknown): void;
 }

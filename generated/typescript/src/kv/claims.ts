@@ -20,6 +20,7 @@ export interface Claim {
 
 /** A claim that was granted and has a handle. */
 interface Granted {
+  readonly deadline: number;
   look(): void;
   renewNow(): void;
   close(): void;
@@ -52,6 +53,12 @@ export class Claims implements Service {
 
   opened(): void {
     for (const key of this.held) key.renewNow();
+  }
+
+  timeLeftMs(): number {
+    let first = Infinity;
+    for (const key of this.held) first = Math.min(first, key.deadline);
+    return first - this.#engine.clock.now();
   }
 
   /** Releases a claim in the background, if it was sent and will get no handle. */

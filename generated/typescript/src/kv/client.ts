@@ -140,7 +140,8 @@ export class KvClient extends KvMethods {
    * Waits until a key is absent, inserts it, and keeps it alive until it is released or the client is closed. Use it to
    * elect a leader or to announce a service. If this process dies, the broker deletes the key after `ttlMs`, which is
    * from 1 s to an hour (kv_hold_ms_max). The key outlasts reconnects, restarts and failovers that are shorter than its
-   * remaining time. Any other write of the key ends the hold. Key and value must fit one record of 64 KiB.
+   * remaining time. Any other write of the key ends the hold. Key and value must fit one record of 64 KiB. It rejects
+   * with `kv.busy` if the broker gives no other answer for the request timeout.
    *
    * A page in the background may get its timers only once a minute, so there a ttl below 3 minutes is invalid.
    * Use a Worker, or set `allowThrottledRenewal`.

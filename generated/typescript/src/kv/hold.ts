@@ -9,7 +9,7 @@ import { randomHex } from '../base/random.js';
 import type { Engine } from '../core/engine.js';
 import { copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
-import { encode } from '../core/session.js';
+import { encode, type Session } from '../core/session.js';
 import { checkThrottling } from '../core/tenure.js';
 import { kvHoldMsMax, kvWaitMsMax } from '../gen/bounds.js';
 import { renewFraction, retryBackoff } from '../gen/defaults.js';
@@ -61,6 +61,8 @@ class Candidate {
   readonly #until: number;
   #claim: Claim;
   #wait = 0; // of the latest HOLD
+  #busyIn: Session | undefined; // whose latest answer was kv.busy
+  #busySince = 0; // when it began to answer so
 
   constructor(engine: Engine, claim: Claim, value: Uint8Array, ttlMs: number, waitMs: number) {
     this.#engine = engine;
@@ -90,6 +92,7 @@ class Candidate {
           return await this.#ask(length, signal);
         } catch (error) {
           signal.throwIfAborted();
+          if (this.#staysBusy(error)) throw error;
           if (isUnsent(error)) continue;
           const code = codeOf(error);
           if (code === 'kv.key_exists' && this.#wait === kvWaitMsMax && this.#leftMs > 0) {
@@ -106,6 +109,17 @@ class Candidate {
     } finally {
       this.#claims.abandon(this.#claim);
     }
+  }
+
+  /** Notes an error, and reports whether its session has answered only `kv.busy` for the request timeout. */
+  #staysBusy(error: unknown): boolean {
+    const { clock, latest, limits } = this.#engine;
+    if (codeOf(error) !== 'kv.busy') {
+      this.#busyIn = undefined;
+      return false;
+    }
+    if (this.#busyIn !== latest) [this.#busyIn, this.#busySince] = [latest, clock.now()];
+    return clock.now() - this.#busySince >= limits.requestTimeoutMs;
   }
 
   /** Replaces a claim whose grant has ended before it was confirmed. */

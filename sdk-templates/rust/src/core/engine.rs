@@ -36,6 +36,11 @@ use crate::generated::session::Goaway;
 /// is dialled with growing delays.
 const STABLE_SESSION: Duration = Duration::from_secs(1);
 
+/// An attempt to connect comes within this part of the time that a service has left, as for a held key (K-39).
+const REDIAL_FRACTION: u32 = 4;
+/// The shortest delay that a service can cause.
+const REDIAL_FLOOR: Duration = Duration::from_millis(100);
+
 /// The tokens of the sessions.
 #[derive(Default)]
 struct Tokens {
@@ -266,7 +271,8 @@ impl Engine {
             } else {
                 self.delay(RECONNECT_BACKOFF, failures)
             };
-            self.clock().sleep(delay).await;
+            let left = self.services.iter().map(Service::time_left).min().unwrap_or(Duration::MAX);
+            self.clock().sleep(delay.min((left / REDIAL_FRACTION).max(REDIAL_FLOOR))).await;
             match self.dial().await {
                 Ok(session) => return session,
                 Err(error) => reason = error,

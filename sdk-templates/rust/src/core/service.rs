@@ -7,6 +7,7 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::session::{Session, State};
 use crate::base::error::Error;
@@ -43,6 +44,11 @@ pub(crate) trait Service: Any + Send + Sync {
     /// Whether a drain must wait for work of this domain in a session.
     fn busy(&self, _state: &mut State) -> bool {
         false
+    }
+
+    /// How long the domain can be without a session before it loses something.
+    fn time_left(&self) -> Duration {
+        Duration::MAX
     }
 
     /// Ends what belonged to a session, before any other task can see that the session is over.

@@ -1,11 +1,12 @@
 //! The task that takes a key, keeps it alive and releases it (K-39). None of that waits for the program.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::watch;
 
-use crate::base::clock::random;
+use crate::base::clock::{Finally, random};
 use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
 use crate::base::mutex::lock;
@@ -28,15 +29,22 @@ use crate::generated::names::event as name;
 pub(crate) struct Holds {
     /// The task of each has a receiver until its key is released, for which a close waits.
     pub running: watch::Sender<()>,
+    /// The keys that are being extended, by their holder IDs.
+    held: Mutex<BTreeMap<[u8; 16], Arc<Tenure>>>,
 }
 
 impl Holds {
     pub fn new() -> Self {
-        Self { running: watch::Sender::new(()) }
+        Self { running: watch::Sender::new(()), held: Mutex::default() }
     }
 }
 
-impl Service for Holds {}
+impl Service for Holds {
+    fn time_left(&self) -> Duration {
+        let held: Vec<_> = lock(&self.held).values().cloned().collect(); // a tenure may end when it is asked
+        held.iter().map(|tenure| tenure.remaining()).min().unwrap_or(Duration::MAX)
+    }
+}
 
 /// One call of `hold`, from its first request to its release.
 pub(super) struct Holding {
@@ -89,6 +97,7 @@ impl Holding {
         let began = engine.clock().now();
         let rest = || wait.saturating_sub(engine.clock().now().saturating_sub(began));
         let (mut left, mut failures) = (wait, 0_u32);
+        let mut busy = None; // the session whose latest answer was kv.busy, and when it began to answer so
         loop {
             let session = engine.ready(0, rest()).await?;
             left = left.min(rest());
@@ -97,8 +106,16 @@ impl Holding {
                 Ok(granted) => return Ok(granted),
                 Err(error) => error,
             };
+            busy = busy.filter(|(busy_in, _)| error.code() == Code::KvBusy && Arc::ptr_eq(busy_in, &session));
             match error.code() {
                 _ if error.is_unsent() => continue,
+                Code::KvBusy => {
+                    let now = engine.clock().now();
+                    let (_, since) = busy.get_or_insert((session, now));
+                    if now.saturating_sub(*since) >= engine.options.request_timeout {
+                        return Err(error);
+                    }
+                }
                 Code::KvKeyExists if left > step => {
                     left -= step;
                     failures = 0;
@@ -147,14 +164,18 @@ impl Holding {
     }
 
     /// Extends the key until its tenure ends, and then releases it. It reports the events of a lease.
-    pub async fn keep(&self, tenure: &Tenure) -> Result<(), Error> {
+    pub async fn keep(&self, tenure: &Arc<Tenure>) -> Result<(), Error> {
         let (engine, route) = (&self.engine, &self.request.route);
+        let held = &engine.state::<Holds>().held;
+        lock(held).insert(self.request.holder, Arc::clone(tenure));
+        let listed = Finally(|| drop(lock(held).remove(&self.request.holder)));
         tokio::select! {
             biased;
             _ = tenure.ended() => {}
             () = engine.closing.wait() => tenure.release(Some(lost(route, "the client was closed", None))),
             () = self.extend_on(tenure) => {}
         }
+        drop(listed);
         let end = tenure.ended().await;
         if let Some(lost) = &end.lost {
             event(name::LEASE_LOST, route, 0, Some(lost));

@@ -16,6 +16,14 @@ internal sealed class Engine
     /// </summary>
     private static readonly TimeSpan StableSession = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// An attempt to connect comes within this part of the time that a service has left, as for a held key (K-39).
+    /// </summary>
+    private const int RedialFraction = 4;
+
+    /// <summary>The shortest delay that a service can cause.</summary>
+    private static readonly TimeSpan RedialFloor = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The most that a request adds to its value: a correlation ID, and the headers of two records.</summary>
     private const int Framing = 18;
 
@@ -229,9 +237,10 @@ internal sealed class Engine
             // After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not
             // at once.
             bool refused = reason is FitzException { Code: ErrorCodes.AuthRejected };
-            await Clock.Delay(
-                refused ? Delay(Defaults.TokenBackoff, _refusals - 1) : Delay(Defaults.ReconnectBackoff, failures),
-                Life.Token);
+            TimeSpan delay =
+                refused ? Delay(Defaults.TokenBackoff, _refusals - 1) : Delay(Defaults.ReconnectBackoff, failures);
+            TimeSpan cap = Services.All.Min(service => service.TimeLeft) / RedialFraction;
+            await Clock.Delay(Units.Min(delay, cap > RedialFloor ? cap : RedialFloor), Life.Token);
             try
             {
                 return await DialAsync();

@@ -78,7 +78,8 @@ public partial class KvClient
 {
     /// <summary>
     /// Waits until a key is absent, inserts it, and keeps it alive until the result is released or the client is
-    /// closed. When the caller cancels, no key is left behind.
+    /// closed. When the caller cancels, no key is left behind. It fails with <c>kv.busy</c> if the broker gives no
+    /// other answer for the request timeout.
     /// </summary>
     /// <param name="route">The keyspace.</param>
     /// <param name="key">The key.</param>

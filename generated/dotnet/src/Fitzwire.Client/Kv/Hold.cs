@@ -24,6 +24,8 @@ internal sealed class Holds(Engine engine) : Service
     /// <summary>Ends when the client begins to close, while its session can still carry CANCEL and RELEASE.</summary>
     public Life Accepting { get; } = new();
 
+    public override TimeSpan TimeLeft => Held.Count == 0 ? base.TimeLeft : Held.Min(hold => hold.Remaining);
+
     public override void Opened(Session session, bool restarted)
     {
         foreach (Hold hold in Held.ToArray()) _ = hold.ExtendAsync();

@@ -55,6 +55,12 @@ FAILOVER_SESSION: Final = 1.0
 A broker that crashes sooner is not hammered (W-27).
 """
 
+REDIAL_FRACTION: Final = 4
+"""An attempt to connect comes within this part of the time that a service has left, as for a held key (K-39)."""
+
+REDIAL_FLOOR: Final = 0.1
+"""The shortest delay that a service can cause, in seconds."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ConnStatus:
@@ -211,7 +217,8 @@ class Engine:
                 delay = self.delay(TOKEN_BACKOFF, self._refusals - 1)
             else:
                 delay = self.delay(RECONNECT_BACKOFF, failures)
-            await sleep(self.clock, delay)
+            left = min(service.time_left() for service in self.services)
+            await sleep(self.clock, min(delay, max(left / REDIAL_FRACTION, REDIAL_FLOOR)))
             try:
                 return await self._dial()
             except FitzError as error:

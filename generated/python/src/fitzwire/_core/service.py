@@ -4,8 +4,10 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING, ClassVar
 
+from .._base.clock import Seconds
 from .._base.error import FitzError
 
 if TYPE_CHECKING:
@@ -40,6 +42,10 @@ class Service:
     def unsent_max(self) -> int:
         """Returns how many bytes the domain may leave unsent beyond the client's queue and the byte window."""
         return 0
+
+    def time_left(self) -> Seconds:
+        """Returns how long the domain can be without a session before it loses something."""
+        return inf
 
     def ended(self, session: Session, reason: FitzError) -> None:
         """Called once when a session has ended, before its registrations end and its requests fail."""

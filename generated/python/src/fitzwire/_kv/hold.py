@@ -75,6 +75,8 @@ class Bid:
         self._version = 0  # of a grant that EXTEND has yet to confirm
         self._sends = 0
         self._may_hold = False  # the broker may have granted the claim
+        self._busy_in: Session | None = None  # whose latest answer was kv.busy
+        self._busy_since: Seconds = 0  # when it began to answer so
         check_sizes(claim.route, claim.key, value)
         encode(wire.KV_HOLD, self._request)
 
@@ -85,6 +87,8 @@ class Bid:
                 session = await engine.ready(wait=self._wait_ms() / SECOND_MS)
                 return await self._take(session)
             except FitzError as error:
+                if self._stays_busy(error):
+                    raise
                 if is_unsent(error):
                     continue
                 at_once = error.code in ("kv.key_exists", "kv.hold_lost", "conn.lost", "conn.goaway")
@@ -93,6 +97,16 @@ class Bid:
             if not at_once:
                 await engine.pause(min(engine.delay(CONTENTION_BACKOFF, attempt), self._left()))
                 attempt += 1
+
+    def _stays_busy(self, error: FitzError) -> bool:
+        """Notes an error. Returns whether its session has answered only `kv.busy` for the request timeout."""
+        engine = self._engine
+        if error.code != "kv.busy":
+            self._busy_in = None
+            return False
+        if self._busy_in is not engine.latest:
+            self._busy_in, self._busy_since = engine.latest, engine.clock.now()
+        return engine.clock.reached(self._busy_since + engine.request_timeout)
 
     def _left(self) -> Seconds:
         return max(self._late - self._engine.clock.now(), 0)

@@ -13,6 +13,9 @@ internal abstract class Service
     /// <summary>The types of the replies that <see cref="Received"/> sees before their requests do.</summary>
     public virtual IEnumerable<ushort> ReplyTypes => [];
 
+    /// <summary>How long the service can be without a session before it loses something.</summary>
+    public virtual TimeSpan TimeLeft => TimeSpan.MaxValue;
+
     /// <summary>Is called when a session has become the one for new calls.</summary>
     /// <param name="session">The new session.</param>
     /// <param name="restarted">The previous session belonged to another broker lifetime.</param>

@@ -15,6 +15,8 @@ internal sealed class HoldAttempt
     private readonly TimeSpan _until;
     private Claim _claim;
     private bool _inDoubt; // the broker may hold the key for this claim
+    private Session? _busyIn; // whose latest answer was kv.busy
+    private TimeSpan _busySince; // when it began to answer so
 
     /// <summary>Checks the arguments.</summary>
     public HoldAttempt(Engine engine, string route, KvKey key, byte[] value, TimeSpan ttl, TimeSpan? wait)
@@ -77,6 +79,10 @@ internal sealed class HoldAttempt
                 last = Rest <= TurnMax;
                 return await AskAsync(session, Units.Min(Rest, TurnMax), cancellationToken);
             }
+            catch (FitzException error) when (StaysBusy(error))
+            {
+                throw;
+            }
             catch (FitzException error) when (Failures.IsUnsent(error))
             {
                 continue;
@@ -97,6 +103,18 @@ internal sealed class HoldAttempt
             }
             await _engine.PauseAsync(Defaults.RetryBackoff, failures++, cancellationToken);
         }
+    }
+
+    /// <summary>Notes an error. True: its session has answered only <c>kv.busy</c> for the request timeout.</summary>
+    private bool StaysBusy(FitzException error)
+    {
+        if (error.Code != ErrorCodes.KvBusy)
+        {
+            _busyIn = null;
+            return false;
+        }
+        if (_busyIn != _engine.Latest) (_busyIn, _busySince) = (_engine.Latest, Now);
+        return Now - _busySince >= _engine.Options.RequestTimeout;
     }
 
     /// <summary>Sends HOLD, and confirms a grant whose time is unknown with EXTEND (L-95).</summary>

@@ -183,7 +183,8 @@ class KvClient(KvMethods):
 
         Await it, or hold the key for the time of a block with `async with`. Unlike a lease, a held key outlasts
         reconnects, restarts and failovers that are shorter than its remaining time. A cancelled call leaves no key
-        behind. Key and value must fit one request of 64 KiB.
+        behind. Key and value must fit one request of 64 KiB. It raises `kv.busy` if the broker gives no other answer
+        for the request timeout.
 
         ttl: How long the key stays if this client falls silent, from 1 s to an hour (kv_hold_ms_max).
         wait: How long to wait while the key is present, before `kv.key_exists` is raised. None waits until the call is

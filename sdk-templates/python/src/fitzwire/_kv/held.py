@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from dataclasses import dataclass, field
-from math import ceil
+from math import ceil, inf
 from typing import ClassVar
 
 from .._base.clock import Bell, Scope, Seconds, first
@@ -79,6 +79,9 @@ class Holds(Service):
     def opened(self, session: Session, restarted: bool) -> None:
         for hold in list(self.held):
             hold.renew_now()
+
+    def time_left(self) -> Seconds:
+        return min((hold.deadline for hold in self.held), default=inf) - self.engine.clock.now()
 
     def free(self, claim: Claim) -> asyncio.Task[bool]:
         """Releases a key in the background. A failure is an event."""
