@@ -34,12 +34,12 @@ func (d *Domain) authorizedQueue(
 ) (pattern.Route, bool) {
 	r, err := parseQueue(string(text))
 	switch {
+	case beyondBound != nil:
+		d.RefuseBound(s, call, beyondBound)
 	case err != nil:
 		d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, err.Error())
 	case !s.AuthorizeRoute(level, r):
 		d.Refuse(s, call, "", wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
-	case beyondBound != nil:
-		d.RefuseBound(s, call, beyondBound)
 	default:
 		return r, true
 	}

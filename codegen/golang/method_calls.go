@@ -126,6 +126,9 @@ func (g *lines) parse(v *descriptor.Value, x string) string {
 	case descriptor.Struct:
 		return fmt.Sprintf("_parse%s(p, %s)", g.exported(v.Type.Name), x)
 	case descriptor.Sequence:
+		if g.valueType(v.Elem) == "string" {
+			return fmt.Sprintf("parseStrings(p, %s)", x)
+		}
 		return fmt.Sprintf("convert(parseAs[[]any](p, %s), func(one any) %s { return %s })",
 			x, g.valueType(v.Elem), g.parse(v.Elem, "one"))
 	case descriptor.Map:

@@ -2,6 +2,7 @@ package rawpeer_test
 
 import (
 	"errors"
+	"path"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -142,7 +143,8 @@ func TestWrong(t *testing.T) {
 			return p.Send(wiretest.Context(t), oracle.Record{Bytes: []byte{0xC9, 0, 0}})
 		}, code: 1002},
 		{name: "W-55 label in flight", options: rawpeer.Options{Labels: true}, do: func(t *testing.T, p *rawpeer.Peer) error {
-			holder, err := p.StartLabelled(wiretest.Context(t), "lease.acquire", value{"route": "lease://dup/a/k", "owner_id": "a", "ttl": 30}, 5)
+			route := "lease://dup/a/" + path.Base(t.Name()) // the other transport's session may still be ending
+			holder, err := p.StartLabelled(wiretest.Context(t), "lease.acquire", value{"route": route, "owner_id": "a", "ttl": 30}, 5)
 			if err != nil {
 				return err
 			}
@@ -150,7 +152,7 @@ func TestWrong(t *testing.T) {
 				return err
 			}
 			for range 2 {
-				if _, err := p.StartLabelled(wiretest.Context(t), "lease.acquire", value{"route": "lease://dup/a/k", "owner_id": "b", "ttl": 30, "wait": 30}, 9); err != nil {
+				if _, err := p.StartLabelled(wiretest.Context(t), "lease.acquire", value{"route": route, "owner_id": "b", "ttl": 30, "wait": 30}, 9); err != nil {
 					return err
 				}
 			}

@@ -279,6 +279,13 @@ func goJSON(f *codec.LayoutField, v reflect.Value) any {
 	case codec.TypeUUID:
 		return base64.StdEncoding.EncodeToString(v.Slice(0, 16).Bytes())
 	case codec.TypeList:
+		if v.Kind() == reflect.Struct { // a view
+			items := []any{}
+			for item := range v.MethodByName("All").Call(nil)[0].Seq() {
+				items = append(items, goJSON(f.Elem, item))
+			}
+			return items
+		}
 		items := make([]any, v.Len())
 		for i := range items {
 			items[i] = goJSON(f.Elem, v.Index(i))

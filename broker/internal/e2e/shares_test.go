@@ -31,6 +31,7 @@ var fillers = map[string]filler{
 	"storage_pending_bytes_max":      {limits: "storage_pending_bytes_max=256KiB", fill: fillPendingWrites},
 	"storage_memory_bytes_max":       {limits: "storage_memory_bytes_max=4MiB", fill: fillStorage},
 	"attachment_pipe_bytes_max":      {limits: fmt.Sprint("attachment_pipe_bytes_max=", 16*bounds.AttachmentWindowMax*bounds.AttachmentBlockBytes), fill: fillPipes},
+	"attachment_loan_bytes_max":      {limits: "attachment_loan_bytes_max=1MiB", fill: fillLoans},
 	"storage_reserve_bytes":          {limits: "storage_memtable_bytes=1MiB", disk: 8 << 20, fill: fillStorage},
 }
 
@@ -300,5 +301,30 @@ func fillStorage(t *testing.T, w *tenancy) {
 	s := w.Status()
 	if spare := s.Storage.FreeBytes - s.Storage.ReserveBytes; spare > s.Tenants[0].StorageBytes/3 {
 		t.Errorf("%d bytes are kept from a family with %d: more than a quarter", spare, s.Tenants[0].StorageBytes)
+	}
+}
+
+// fillLoans reads a record that fits no reply with its type, and never fetches its body (S-83).
+func fillLoans(t *testing.T, w *tenancy) {
+	const route = "stream://r/a/typed"
+	reader := func(family string) func(int) string {
+		c := tenant{w.dial(rawclient.TCP), t}
+		c.Send(rawclient.Record(wire.TypeConnect, mint(t, family, "stream://**")))
+		c.Expect(0, wire.TypeServerHello)
+		c.Send(rawclient.Encode(t, wire.TypeClientHello, &wire.ClientHello{
+			Capabilities: wire.CapLifecycle | wire.CapTransfer | wire.CapStreamControl, SDKName: "raw", SDKVersion: "1",
+		}))
+		var begun wire.StreamBeginReply
+		c.must(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: route}, &begun)
+		c.must(wire.TypeStreamAppend, &wire.StreamAppendRequest{
+			AppendSession: begun.AppendSession, Body: noise(bounds.StreamRecordBytesMax - len(route)),
+			Discriminator: strings.Repeat("t", 100), HasDiscriminator: true,
+		}, nil)
+		c.must(wire.TypeStreamCommit, &wire.StreamCommitRequest{AppendSession: begun.AppendSession, Sync: true}, nil)
+		return func(int) string { return c.try(wire.TypeStreamLast, &wire.StreamLastRequest{Route: route}, nil) }
+	}
+	until(t, "attachment_loan_bytes_max", reader(greedy))
+	if refusal := reader(modest)(0); refusal != "" {
+		t.Errorf("the other family's record: %s", refusal)
 	}
 }

@@ -301,7 +301,7 @@ func TestOperatingStreams(t *testing.T) {
 		t.Errorf("%+v, %v", s, err)
 	}
 	list, drop := settings.AdminPathStreams+"?family=1&selector=", settings.AdminPathStreamDrop+"?family=1&selector=stream://r/a/*"
-	expect(http.MethodGet, list+"stream://**&limit=1", `[{"route":"stream://r/a/k","first":0,"next":3,"bytes":6,"oldest_seconds":1}],"truncated":true`)
+	expect(http.MethodGet, list+"stream://**&limit=1", `[{"route":"stream://r/a/k","first":0,"next":3,"bytes":6,"oldest_seconds":1,"max_age_seconds":3600}],"truncated":true`)
 	expect(http.MethodGet, list+"stream://*/b/*", `[{"route":"stream://r/b/k","first":0,"next":1,"bytes":4,"oldest_seconds":1}],"truncated":false`)
 	expect(http.MethodGet, list+"stream://r/a/**", "selector.invalid")
 	expect(http.MethodGet, drop+"&before=9", "method.invalid")

@@ -56,7 +56,7 @@ func TestSetLimits(t *testing.T) {
 		}
 		// For these, 0 switches something off (W-66, Q-17, Q-18, Q-49, A-28, and the metrics of single queues).
 		optional := []string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "queue_lenient_losses",
-			"connections_per_address_max", "queue_metrics_series_max"}
+			"connections_per_address_max", "queue_metrics_series_max", "stream_consumer_metrics_series_max"}
 		if b.Least == 0 && b.OperatorMayChange && !slices.Contains(optional, b.Name) {
 			t.Errorf("%s can be 0", b.Name)
 		}

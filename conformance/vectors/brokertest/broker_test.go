@@ -182,14 +182,16 @@ func check(w *wire, v vectors.Vector) {
 	if v.Message == "session.correlate" && v.Verdict == oracle.Accept {
 		message = append(bytes.Clone(message), w.record("session.ping", oracle.Value{"nonce": 1})...) // a label in front of nothing is a mistake of its own
 	}
-	inTransaction := !slices.Contains([]string{"kv.begin", "kv.begin_wait", "kv.read", "kv.write"}, v.Message)
+	inTransaction := !slices.Contains([]string{"kv.begin", "kv.begin_wait", "kv.read", "kv.write",
+		"kv.changes", "kv.get_many", "kv.increment", "kv.hold", "kv.extend", "kv.release"}, v.Message)
 	if strings.HasPrefix(v.Message, "kv.") && v.Name == "KV_INVALID_ROUTE" && inTransaction {
 		tx := w.do("kv.begin", oracle.Value{"route": keyspace, "mode": "read_write"})["tx"].(uint64)
 		defer w.do("kv.rollback", oracle.Value{"tx": tx, "route": keyspace})
 		message = bytes.Clone(message) // an unknown transaction would be reported before a bad route (K-23)
 		copy(message[kvHeader:], binary.BigEndian.AppendUint64(nil, tx))
 	}
-	if slices.Contains([]string{"queue.reserve", "queue.take", "queue.wait"}, v.Message) && v.Verdict == oracle.Accept { // it may be parked
+	mayPark := slices.Contains([]string{"queue.reserve", "queue.take", "queue.wait", "kv.hold"}, v.Message)
+	if mayPark && v.Verdict == oracle.Accept {
 		message = append(w.s.Label(oracle.Up, 1, message), w.record("session.cancel", oracle.Value{"correlation_id": 1})...)
 	}
 	w.send(message)
@@ -281,13 +283,13 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 
 // unusableOptions matches the causes for which a well-formed send, CONFIGURE or WRITE gets 4006 or
 // 1007: rules that relate several fields or forbid an empty one, which a layout cannot express
-// (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, K-41). A call gets 6010 too if it names a payload that it
+// (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, K-41), and the size of a key in a list (K-52). A call gets 6010 too if it names a payload that it
 // cannot have, and no vector names one that exists.
 var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
 	`expires_after must be longer than the delay|the key is empty|a (sequence|key lifetime) needs a key|the batch is empty|` +
 	`run_at cannot be combined with a delay|run_at is more than .* ahead|expires_after counts from sending, .*|` +
 	`replace needs a unique key|rate_period and burst need a rate|longest_backoff must be at least first_backoff|` +
-	`an insert takes no version|a delete takes no value and no time to live|invalid payload: .*)$`)
+	`the key has \d+ bytes, and kv_key_bytes_max is \d+|an insert takes no version|a delete takes no value and no time to live|invalid payload: .*)$`)
 
 // malformed is the refusal that calls an accepted vector malformed, "" when there is none. Refusals for other reasons, such as a lease that is
 // not held, belong to the domain. So does 7004, which is also the code of H-01 and H-03.

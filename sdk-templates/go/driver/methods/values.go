@@ -65,6 +65,10 @@ func scan[T any](p *parser, x any) (value T) {
 	return value
 }
 
+func parseStrings(p *parser, x any) []string {
+	return convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+}
+
 func parseMap(p *parser, x any) map[string]string {
 	out := map[string]string{}
 	for key, value := range parseAs[map[string]any](p, x) {

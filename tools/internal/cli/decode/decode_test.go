@@ -121,7 +121,7 @@ func TestProblems(t *testing.T) {
 		"truncated field":           {"ff0190 0006 0000000d 6c65", FromClient, 5, wire.CodeLeaseBadRequest, "", ""},
 		"cut-off record":            {"ff0190 0023 0000", FromClient, 0, 0, wire.CloseBadFrame.Text, "W-03"},
 		"long form of a small type": {"ff0001 0000", FromClient, 0, 0, wire.CloseBadRecord.Text, "W-01"},
-		"unknown type":              {"77 0001 aa", FromClient, 0, 0, wire.CloseUnsupportedMessageType.Text, "W-05"},
+		"unknown type":              {"c7 0001 aa", FromClient, 0, 0, wire.CloseUnsupportedMessageType.Text, "W-05"},
 		"reserved type":             {"fa 0000", FromClient, 0, 0, wire.CloseUnsupportedMessageType.Text, "W-05"},
 		"wrong side":                {"f3 0010 000061a8 000023f1 00000004 73746f70", FromClient, 0, 0, wire.CloseUnsupportedMessageType.Text, "W-05"},
 		"second record is bad":      {"f1 0008 0000000000000001 f2 0001 00", FromClient, 14, 0, wire.CloseBadControlRecord.Text, ""},

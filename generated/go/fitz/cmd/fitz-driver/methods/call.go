@@ -343,10 +343,10 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			o.Order = fitz.StreamConsumerOrder(parseAs[string](p, x))
 		}
 		if x, ok := v["types"]; ok {
-			o.Types = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+			o.Types = parseStrings(p, x)
 		}
 		if x, ok := v["except_types"]; ok {
-			o.ExceptTypes = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+			o.ExceptTypes = parseStrings(p, x)
 		}
 		if x, ok := v["type_prefix"]; ok {
 			o.TypePrefix = parseAs[string](p, x)
@@ -372,10 +372,10 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			o.Order = fitz.StreamConsumerOrder(parseAs[string](p, x))
 		}
 		if x, ok := v["types"]; ok {
-			o.Types = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+			o.Types = parseStrings(p, x)
 		}
 		if x, ok := v["except_types"]; ok {
-			o.ExceptTypes = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+			o.ExceptTypes = parseStrings(p, x)
 		}
 		if x, ok := v["type_prefix"]; ok {
 			o.TypePrefix = parseAs[string](p, x)
