@@ -50,7 +50,10 @@ async def main() -> None:
         for _ in range(2):  # the second time goes on where the first has ended
             await project(client)
         consumer = await start_invoicing(client)
-        while (await client.stream.consumer_info(INVOICES)).lag:  # a service would call client.run_until_signal
+        while True:  # a service would call client.run_until_signal
+            info = await client.stream.consumer_info(INVOICES)
+            if info.lag == 0:
+                break
             await asyncio.sleep(0.01)
         await consumer.drain()
 
