@@ -23,6 +23,6 @@ steps:
   - {send: p, message: rpc.call, value: {call_id: $A, route: $R/new, body: $hi, ext: $unlimited, headers: $trace}}
   - {expect: w, message: rpc.invoke, where: {call_id: $A, body: $hi, ext: $unlimited, headers: $trace}}
   - {send: p, message: rpc.call, value: {call_id: $B, route: $R/old, body: $hi, ext: $unlimited, headers: $trace}}
-  - {expect: old, message: rpc.invoke, where: {call_id: $B, body: $hi, ext: {$absent: true}, headers: {$absent: true}}}
+  - {expect: old, message: rpc.invoke, next: true, where: {call_id: $B, body: $hi, ext: {$absent: true}, headers: {$absent: true}}}
   - {send: p, message: rpc.call, value: {call_id: $C, route: $R/new, body: $hi, ext: $unlimited, headers: [{key: k, value: v}, {key: k, value: w}]}}
   - {expect: p, message: rpc.response, where: {call_id: $C, sequence: 0, code: RPC_BACKEND_ERROR}}
