@@ -89,8 +89,10 @@ func removeDuplicates(t *testing.T, p probes, project []output.File) {
 	note(spec.Domain("schedule").Operation("define").Request)
 	note(spec.Domain("schedule").Struct("info").Fields)
 	for _, variant := range spec.Domain("commit").Union("part").Variants {
-		if variant.Name == "send" {
-			note(variant.Fields)
+		for _, f := range variant.Fields {
+			if variant.Name == "send" || f.Needs != "" { // the later fields of all variants share a carrier
+				besideJob = append(besideJob, f.Name)
+			}
 		}
 	}
 	for role, names := range map[string][]string{
