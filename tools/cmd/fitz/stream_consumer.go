@@ -34,7 +34,7 @@ type consumerFlags struct {
 	Order       string   `placeholder:"stream|none" help:"With stream, the default, the jobs of each stream run one at a time and in order. With none, any number run at once."`
 	Types       []string `name:"type" sep:"none" placeholder:"T" help:"Only records of this type make a job; may be given several times."`
 	ExceptTypes []string `name:"except-type" sep:"none" placeholder:"T" help:"Records of this type make no job; may be given several times."`
-	TypePrefix  string   `placeholder:"PREFIX" help:"Only records whose type starts with this make a job."`
+	TypePrefix  string   `name:"type-prefix" placeholder:"PREFIX" help:"Only records whose type starts with this make a job."`
 	Window      *uint32  `placeholder:"N" help:"Stop reading while the queue has this many unfinished jobs (default 10000)."`
 }
 
@@ -105,7 +105,7 @@ type consumerUpdateCmd struct {
 	Name     consumerQueue `embed:""`
 	From     string        `placeholder:"SELECTOR" help:"The streams. The selector must begin with the same literal segments as before."`
 	Flags    consumerFlags `embed:""`
-	NoFilter bool          `help:"Remove the filter, so that every record makes a job."`
+	NoFilter bool          `name:"no-filter" help:"Remove the filter, so that every record makes a job."`
 }
 
 // Help is the long help text.
