@@ -503,7 +503,7 @@ internal sealed class Engine
 
     /// <summary>
     /// Repeats a read, off the loop, for as long as it fails for a reason that passes (K-34, S-62). A mistake of the
-    /// broker does not pass.
+    /// broker does not pass, nor does the sub.lost with which a closed client ends a watch.
     /// </summary>
     public async Task<T> PersistAsync<T>(Func<Task<T>> read, CancellationToken cancellationToken)
     {
@@ -513,7 +513,8 @@ internal sealed class Engine
             {
                 return await read().ConfigureAwait(Loop.IsCurrent);
             }
-            catch (FitzException error) when (Failures.Passes(error) && error.Code != ErrorCodes.ProtocolViolation)
+            catch (FitzException error)
+                when (Failures.Passes(error) && error.Code is not (ErrorCodes.ProtocolViolation or ErrorCodes.SubLost))
             {
                 await Loop.Do(() => PauseAsync(Defaults.GapBackoff, attempt, cancellationToken))
                     .ConfigureAwait(Loop.IsCurrent);
