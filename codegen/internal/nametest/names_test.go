@@ -89,11 +89,10 @@ func removeDuplicates(t *testing.T, p probes, project []output.File) {
 	note(spec.Domain("schedule").Operation("define").Request)
 	note(spec.Domain("schedule").Struct("info").Fields)
 	for _, variant := range spec.Domain("commit").Union("part").Variants {
-		for _, f := range variant.Fields {
-			if variant.Name == "send" || f.Needs != "" { // the later fields of all variants share a carrier
-				besideJob = append(besideJob, f.Name)
-			}
+		if variant.Name == "send" {
+			note(variant.Fields)
 		}
+		note(variant.Later) // the later fields of all variants share a carrier
 	}
 	for role, names := range map[string][]string{
 		"job":       besideJob,
