@@ -43,7 +43,7 @@ func (in *instance) admin(d *door) http.Handler {
 	o.Ready, o.Metrics, o.Status = in.ready, in.scraper, in.status
 	o.Inventory, o.Subscriptions, o.Workers = in.inventory, in.notice.Subscriptions, in.rpc.Workers
 	o.Page, o.Console = in.page(d.config), in.console()
-	o.Revocations = in.adminRevocations()
+	o.Revocations, o.Families = in.adminRevocations(), in.adminFamilies()
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
 		Retention: in.stream.Settings,

@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/families"
 	"github.com/fitzwire/fitz/broker/internal/history"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
@@ -47,6 +48,8 @@ type instance struct {
 	notice   *notice.Domain
 	rpc      *rpc.Domain
 	inbound  *transport.Inbound
+
+	familyManager *families.Manager
 
 	handlers   dispatch.Handlers
 	registered []domain.Registered // the domains whose files name a handler
@@ -133,6 +136,7 @@ func (in *instance) assemble() error {
 	options.Domains = domains{dispatch.New(limits, in.handlers), in.domains}
 	options.Revocations = in.revocations
 	in.hub = session.NewHub(options)
+	in.familyManager = in.newFamilyManager()
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
 	in.inbound.Divide(in.families())
 	return nil
@@ -179,6 +183,7 @@ func (in *instance) serveHTTP(d *door) {
 // start runs the domains and admits sessions. It follows listen and the opening of the store.
 func (in *instance) start() {
 	a := in.acceptor
+	a.accepting.Go(in.familyManager.Start())
 	for _, d := range in.domains {
 		a.run(d.Run)
 	}

@@ -139,7 +139,7 @@ func (in *instance) openAlone(engine store.Engine) error {
 // Repairs are those of all domains, for a salvage.
 func Repairs() []func(*store.Repair) {
 	return []func(*store.Repair){
-		kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, consumer.Salvage, lease.Salvage, revocation.Salvage,
+		store.SalvageFamilyStates, kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, consumer.Salvage, lease.Salvage, revocation.Salvage,
 	}
 }
 
@@ -149,6 +149,9 @@ func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...
 	d := newDurable(s, prometheus.NewRegistry(), nil, [32]byte{}, replication{})
 	defer d.store.Close()
 	if err := d.open(engine, s.opensAt); err != nil {
+		return err
+	}
+	if err := d.loadFrozen(); err != nil {
 		return err
 	}
 	checkLeases := func() (string, error) { return lease.Check(d.store) }

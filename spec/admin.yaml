@@ -392,6 +392,70 @@ paths:
     answers:
       - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The backup, followed by its checksum. One that fails midway breaks off after a last pair with the reason, which fitz backup and fitzd restore print."}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  family_freeze:
+    path: /v1/family/freeze
+    guarded: true
+    changes: true
+    doc: "Sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen."
+    parameters:
+      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+    answers:
+      - {status: 200, type: tenant, doc: "The family is frozen, also after a restart.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running, or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  family_thaw:
+    path: /v1/family/thaw
+    guarded: true
+    changes: true
+    doc: "Loads a frozen family and admits its clients again."
+    parameters:
+      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+    answers:
+      - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running, or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the family's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  family_export:
+    path: /v1/family/export
+    guarded: true
+    doc: "One consistent copy of a family's durable data, in the format of a backup."
+    parameters:
+      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+    answers:
+      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The export, followed by its checksum. One that fails midway breaks off as a backup does."}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  family_import:
+    path: /v1/family/import
+    guarded: true
+    changes: true
+    doc: "Fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile."
+    body: "An export or a backup, not encrypted."
+    parameters:
+      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: from, type: u32, example: "1", doc: "The family in the body. By default it is that of an export, and in a backup the one with the same number."}
+      - {name: move, type: string, example: "true", doc: "true keeps the family's identity, so that stream positions stay valid. It needs the export of a frozen family."}
+      - {name: bytes, type: string, example: "31000000", doc: "The size of the family in the body. With it, too little free space is found before anything is written."}
+    answers:
+      - {status: 200, type: tenant, doc: "The import is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running, the family has data (family.not_empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 422, type: failure, doc: "The body is cut or corrupt, has a newer format, or does not match the parameters.", example: {error: {code: import.invalid, message: "nothing was imported: this is not a backup, or it comes from a newer fitzd"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or has too little space.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  family_drop:
+    path: /v1/family/drop
+    guarded: true
+    changes: true
+    doc: "Removes all data of a frozen family, which stays frozen."
+    parameters:
+      - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+    answers:
+      - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running, it is not frozen (family.not_frozen), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
     doc: "A family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
@@ -755,6 +819,9 @@ types:
       - {name: storage_bytes, type: u64, doc: "Space that its data takes. On disk this is an estimate."}
       - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
       - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
+      - {name: frozen, type: bool, optional: true, doc: "An operator has frozen it, so its clients are turned away."}
+      - {name: importing, type: bool, optional: true, doc: "An import is running or being removed, so its clients are turned away."}
+      - {name: data_id, type: u64, optional: true, doc: "The identity of its data, if an import or a drop has made that differ from the store's."}
   bound_use:
     doc: One limit of the process.
     fields:

@@ -13,6 +13,7 @@ metrics:
     - {name: fitz_family_connections, type: gauge, labels: [family], doc: "Connections and retained sessions of a family, which count for its share of connections_max."}
     - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a family's data takes. On disk this is an estimate."}
     - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A family's storage_quota, or 0 if it has none."}
+    - {name: fitz_family_frozen, type: gauge, labels: [family], doc: "1 while a family turns its clients away, because it is frozen or being imported."}
     - {name: fitz_family_storage_full, type: gauge, labels: [family], doc: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}
     - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}

@@ -40,6 +40,7 @@ type Options struct {
 	Console
 	Cluster     Cluster
 	Revocations Revocations
+	Families    Families
 	// Log gets the changes, the backups and the names of invalid metrics.
 	Log *slog.Logger
 	// Status looks at the broker.
@@ -90,7 +91,7 @@ func Handler(o Options) http.Handler {
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path is read-only: the method must be GET or HEAD")
 		default:
 			o.recordUse(r, path, holderOf(r))
-			page.ServeHTTP(w, r)
+			o.Families.serve(page, w, r)
 		}
 	})
 }
@@ -156,6 +157,7 @@ func (o Options) pages() map[string]http.Handler {
 	maps.Copy(pages, o.clusterPages())
 	maps.Copy(pages, o.consolePages())
 	maps.Copy(pages, o.Revocations.pages())
+	maps.Copy(pages, o.familyPages())
 	maps.Copy(pages, o.livePages())
 	return pages
 }
@@ -197,7 +199,9 @@ func refuse(w http.ResponseWriter, status int, code, reason, message string) {
 
 func answerJSON(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
+	text, _ := json.Marshal(body) // of types that always can be
+	text = append(plainjson.Escape(text), '\n')
+	w.Header().Set("Content-Length", strconv.Itoa(len(text))) // so that it is complete before its handler returns
 	w.WriteHeader(status)
-	text, _ := json.Marshal(body)                        // of types that always can be
-	_, _ = w.Write(append(plainjson.Escape(text), '\n')) // the client may be gone
+	_, _ = w.Write(text) // the client may be gone
 }

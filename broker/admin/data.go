@@ -142,7 +142,7 @@ func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	p.log.Info("admin change", "path", r.URL.Path, "query", query.Encode(), "count", changed.Count, "complete", err == nil, "remote", r.RemoteAddr)
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+		refuseStorage(w, err)
 		return
 	}
 	answerJSON(w, http.StatusOK, changed)
@@ -191,18 +191,31 @@ func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) 
 	return d.DropRecords(ctx, family, sel, offset, at, dry == "true")
 }
 
+func refuseStorage(w http.ResponseWriter, err error) {
+	refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+}
+
 func (o Options) backup(w http.ResponseWriter, r *http.Request) {
+	writeCopy(w, r, o.Log, o.Backup, refuseStorage)
+}
+
+// writeCopy answers with a backup or an export. reject answers an error that precedes the first byte.
+func writeCopy(
+	w http.ResponseWriter, r *http.Request, log *slog.Logger,
+	write func(context.Context, io.Writer) error, reject func(http.ResponseWriter, error),
+) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	out := &steadyWriter{w: w}
-	err := o.Backup(r.Context(), out)
+	err := write(r.Context(), out)
 	if store.IsCorruption(err) {
-		o.Log.Error("a backup has failed on corrupt data", "error", err)
+		log.Error("a backup has failed on corrupt data", "error", err)
 	}
 	if err != nil && out.bytes == 0 {
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+		extendWrite(w)
+		reject(w, err)
 		return
 	}
-	o.Log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)
+	log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)
 	if err != nil { // the status is sent, so the reason goes into the body, which must still break off
 		_ = backup.WriteFailure(out, err.Error()) // the client may be gone
 		_ = http.NewResponseController(w).Flush()

@@ -62,6 +62,9 @@ func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Con
 		case !known && holderOf(admitted) != Root && holderOf(admitted) != (Holder{}):
 			own.ServeHTTP(w, r) // a newer leader may have this path, but this node cannot tell which role it needs
 		default:
+			if r.URL.Path == settings.AdminPathFamilyImport {
+				admitted.Body = newSteadyBody(w, admitted)
+			}
 			proxy.ServeHTTP(steadyResponse{w}, admitted)
 		}
 	})

@@ -8,10 +8,15 @@ import (
 )
 
 // Load is part of domain.Stored. It follows that of the streams, and writes nothing.
-func (d *Domain) Load() error {
+func (d *Domain) Load() error { return d.load(d.Store.Serving()) }
+
+// LoadFamily is Load for one family that is not loaded.
+func (d *Domain) LoadFamily(number uint32) error { return d.load(d.Store.For(number).Rows()) }
+
+func (d *Domain) load(stored store.Reader) error {
 	var last store.Key // of a definition whose position must be the next row
 	var def *definition
-	err := d.Store.Each(store.StreamConsumers, func(k store.Key, value []byte) bool {
+	err := stored.Each(store.StreamConsumers, func(k store.Key, value []byte) bool {
 		if def == nil {
 			last, def = k, decodeDefinition(k.Name, value)
 			return k.Suffix == "" && def != nil

@@ -7,6 +7,7 @@
 //	domain.go         what the broker sees of a domain
 //	families.go       the families of a domain and the goroutine that serves them
 //	mailbox.go        the turn of one family, bounds of waiting commands
+//	unload.go         stopping one family
 //	registrations.go  SUBSCRIBE with its caps, and the ends of registrations
 //	listing.go        listings for the admin interface
 //	inspect.go        what a session holds and how full the limits are, for the same

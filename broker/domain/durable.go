@@ -123,6 +123,7 @@ func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable
 	d.common.Requests.streamForm = t.StreamErrorForm
 	d.Families = NewFamilies(Options[F]{
 		Limits: env.Limits, Clock: env.Clock, Patience: Ms(t.DeadlineMs),
+		Sealed: func(number uint32) bool { return env.Store.For(number).Sealed() },
 		New: func(number uint32, b *Mailbox[F]) F {
 			f := newFamily()
 			f.base().init(d.Shared, number, b)

@@ -32,6 +32,7 @@ type Options[F Family] struct {
 	Patience time.Duration                        // how long a command may wait for its turn (E-10, E-11)
 	New      func(number uint32, b *Mailbox[F]) F // makes the state of a family at its first command
 	Serve    func(b *Mailbox[F])                  // does a bounded part of what is due, with the lock
+	Sealed   func(number uint32) bool             // reports whether a family is being stopped or loaded; may be nil
 }
 
 // Families are the mailboxes of a domain. They are safe for concurrent use and start no goroutine: Run is the only one they need.
@@ -67,7 +68,7 @@ func (d *Families[F]) Mailbox(number uint32) *Mailbox[F] {
 	if b := d.Find(number); b != nil {
 		return b
 	}
-	b := &Mailbox[F]{families: d, armed: clock.Never}
+	b := &Mailbox[F]{families: d, number: number, armed: clock.Never}
 	b.resumed.L, b.admission.L = b, b
 	if !d.Stopped() {
 		b.Family = d.options.New(number, b)

@@ -18,6 +18,7 @@ const TextNotAccepted = "family mailbox full"
 // lock; the ones that wait for it are the mailbox, bounded in number and bytes. What is never refused calls Lock instead of Enter.
 type Mailbox[F Family] struct {
 	families *Families[F]
+	number   uint32
 	waiting  atomic.Int64  // commands
 	bytes    atomic.Int64  // of them, and what Charge adds
 	arrived  atomic.Uint64 // commands that ever waited for the lock
@@ -32,6 +33,7 @@ type Mailbox[F Family] struct {
 	armed     clock.Instant // when timer calls at the latest, clock.Never when it is not set
 	then      []func()      // of this turn
 	turns     uint64        // that have ended
+	unloaded  bool
 
 	// Under the lock of families.
 	inTurn bool           // it asks to be served
@@ -173,7 +175,7 @@ func (b *Mailbox[F]) Wake() { b.families.giveTurn(b) }
 // schedule asks for the next turn. An idle family asks for none.
 func (b *Mailbox[F]) schedule() {
 	next := b.Family.Due()
-	if next >= b.armed {
+	if next >= b.armed || b.halted() {
 		return
 	}
 	c := b.families.options.Clock
@@ -198,7 +200,7 @@ func (b *Mailbox[F]) Serve() {
 	losers := b.losers
 	b.losers = nil
 	b.families.mu.Unlock()
-	if b.stopped() {
+	if b.stopped() || b.halted() {
 		return
 	}
 	for _, s := range losers {

@@ -22,29 +22,38 @@ func (d *Domain) Load() error {
 	if err := d.versions.load(d.Store); err != nil {
 		return err
 	}
-	for _, number := range d.familiesIn(store.KVPairs) {
+	return d.load(d.Store.Serving())
+}
+
+// LoadFamily is Load for one family that is not loaded.
+func (d *Domain) LoadFamily(number uint32) error { return d.load(d.Store.For(number).Rows()) }
+
+func (d *Domain) load(stored store.Reader) error {
+	for _, number := range d.familiesIn(stored, store.KVPairs) {
 		d.Mailbox(number).Family.rows.legacy = true
 	}
-	for _, number := range d.familiesIn(store.KVExpiries) {
+	for _, number := range d.familiesIn(stored, store.KVExpiries) {
 		f := d.Mailbox(number).Family
 		f.Do(func() { f.expectExpiry(0) })
 	}
-	return d.loadHolds()
+	return d.loadHolds(stored)
 }
 
 // familiesIn returns the families that may have rows in a table.
-func (d *Domain) familiesIn(t store.Table) (families []uint32) {
+func (d *Domain) familiesIn(stored store.Reader, t store.Table) (families []uint32) {
 	var err error
 	for next := uint32(1); next != 0; {
 		low := t.Key(next, "", nil)
 		next = 0
-		for key := range d.Store.Scan(low, t.Key(math.MaxUint32, "", nil), false, &err) {
+		for key := range stored.Scan(low, t.Key(math.MaxUint32, "", nil), false, &err) {
 			families, next = append(families, store.Split(key).Family), store.Split(key).Family+1
 			break
 		}
 	}
 	for number := uint32(1); err != nil && number <= d.Store.Families(); number++ {
-		families = append(families, number)
+		if stored.Shows(number) {
+			families = append(families, number)
+		}
 	}
 	return families
 }

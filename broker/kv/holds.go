@@ -155,8 +155,8 @@ func (f *family) holdEnds(path string, keys [][]byte) map[int]holdEnd {
 }
 
 // loadHolds counts each duration from the moment when no earlier lifetime can extend it any more.
-func (d *Domain) loadHolds() error {
-	return d.Store.Each(store.KVHolds, func(k store.Key, value []byte) bool {
+func (d *Domain) loadHolds(stored store.Reader) error {
+	return stored.Each(store.KVHolds, func(k store.Key, value []byte) bool {
 		h := decodeHold(k, value)
 		if h == nil {
 			return false

@@ -29,13 +29,30 @@ func (v *versions) load(s *store.Store) error {
 func (v *versions) next(s *store.Store) uint64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.last = max(v.last, s.CounterFloor()) + 1; v.last > v.limit {
+	v.advance(s, max(v.last, s.CounterFloor())+1)
+	return v.last
+}
+
+// advance makes a version the last one, and reserves a block if that needs one. The lock is held.
+func (v *versions) advance(s *store.Store, last uint64) {
+	v.last = last
+	if v.last > v.limit {
 		v.limit = v.last + versionBlock
 		var batch store.Batch
 		batch.Set(store.KVVersions.Key(1, "", nil), store.AppendNumbers(nil, v.limit))
 		s.Submit(store.Change{Batch: batch})
 	}
-	return v.last
+}
+
+// RaiseVersions makes later versions exceed a floor, also after a crash that keeps any later change. It does not fail.
+func (d *Domain) RaiseVersions(floor uint64) error {
+	v := &d.versions
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if floor > v.last {
+		v.advance(d.Store, floor)
+	}
+	return nil
 }
 
 // highest returns a version that no key exceeds.

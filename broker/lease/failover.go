@@ -91,6 +91,16 @@ func (d *Domain) ClearHorizons() {
 	}
 }
 
+// WithheldUntil returns until when a holder of an earlier lifetime may trust a lease in a family, or 0.
+func (d *Domain) WithheldUntil(number uint32) (until clock.Instant) {
+	d.Look(number, func(f *family) {
+		if f.horizon.withholds(d.clock.Now()) {
+			until = f.horizon.until
+		}
+	})
+	return until
+}
+
 // textWithheld is the message for an ACQUIRE without a wait while grants are withheld.
 func textWithheld(left time.Duration) string {
 	return fmt.Sprintf("no lease is granted for another %d ms after a failover; retry, or acquire with a wait", left.Milliseconds())

@@ -18,27 +18,37 @@ const readAhead = 64
 const shortQueue = 64
 
 // cache has small bodies that were read ahead or have just come, each in the place of its id. It needs no lock and is never stale: a body
-// does not change, and no id is used again.
+// does not change, and no id is used again while its family is loaded. An import can give two families the same id.
 type cache [bounds.QueueCacheBodiesMax]atomic.Pointer[cached]
 
 type cached struct {
-	id   uint64
-	body []byte
+	family uint32
+	id     uint64
+	body   []byte
 }
 
 func (c *cache) place(id uint64) *atomic.Pointer[cached] { return &c[id%uint64(len(c))] }
 
-func (c *cache) put(id uint64, body []byte) {
+func (c *cache) put(family uint32, id uint64, body []byte) {
 	if len(body) <= bounds.QueueCacheBodyMax {
-		c.place(id).Store(&cached{id, body})
+		c.place(id).Store(&cached{family, id, body})
 	}
 }
 
-func (c *cache) get(id uint64) (body []byte, found bool) {
-	if entry := c.place(id).Load(); entry != nil && entry.id == id {
+func (c *cache) get(family uint32, id uint64) (body []byte, found bool) {
+	if entry := c.place(id).Load(); entry != nil && entry.id == id && entry.family == family {
 		return entry.body, true
 	}
 	return nil, false
+}
+
+// forget removes the bodies of a family.
+func (c *cache) forget(family uint32) {
+	for i := range c {
+		if entry := c[i].Load(); entry != nil && entry.family == family {
+			c[i].CompareAndSwap(entry, nil)
+		}
+	}
 }
 
 // leadsBacklog reports whether it pays to read ahead from the first ready message of a queue.
@@ -51,9 +61,9 @@ func (m *message) leadsBacklog() bool {
 // is corruption (ST-13).
 func (m *message) body(ahead bool) (body []byte, found bool, err error) {
 	f := m.queue.family
-	if body, found = f.domain.bodies.get(m.id); !found && ahead {
+	if body, found = f.domain.bodies.get(f.Number, m.id); !found && ahead {
 		f.readFrom(m)
-		body, found = f.domain.bodies.get(m.id)
+		body, found = f.domain.bodies.get(f.Number, m.id)
 	}
 	if !found {
 		body, found, err = f.Store.Get(m.bodyKey())
@@ -137,6 +147,6 @@ func (f *family) readFrom(m *message) {
 		if !ok || len(body) > bounds.QueueCacheBodyMax {
 			return
 		}
-		f.domain.bodies.put(id, bytes.Clone(body))
+		f.domain.bodies.put(f.Number, id, bytes.Clone(body))
 	}
 }

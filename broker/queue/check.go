@@ -5,17 +5,23 @@ import (
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
-// Check is part of domain.Stored: every message has an id of its own, its body with valid headers,
+// familyID names a job. An import can give two families the same id.
+type familyID struct {
+	family uint32
+	id     uint64
+}
+
+// Check is part of domain.Stored: every message has an id of its own in its family, its body with valid headers,
 // and the reason and files that its row announces. No body is without its message, and no
 // reason without its message or record. Records and their expiry entries match.
 func (d *Domain) Check() (string, error) {
-	messages, failed := map[uint64]*message{}, map[uint64]*message{}
-	for _, b := range d.All {
+	messages, failed := map[familyID]*message{}, map[familyID]*message{}
+	for number, b := range d.All {
 		for _, q := range b.Family.queues.All {
-			for id, m := range q.messages.Scan {
+			for _, m := range q.messages.Scan {
+				id := familyID{number, m.id}
 				if messages[id] != nil {
 					return "", store.Damage(m.key())
 				}
@@ -51,25 +57,25 @@ func (d *Domain) Check() (string, error) {
 }
 
 // checkRows checks that a table has one valid row for each of the messages, and no other. It empties the map.
-func (d *Domain) checkRows(t store.Table, messages map[uint64]*message, valid func(*message, []byte) bool) error {
+func (d *Domain) checkRows(t store.Table, messages map[familyID]*message, valid func(*message, []byte) bool) error {
 	err := d.Store.Each(t, func(k store.Key, value []byte) bool {
 		id, _ := k.Number()
-		m := messages[id]
-		delete(messages, id)
-		return m != nil && m.queue.family.Number == k.Family && valid(m, value)
+		m := messages[familyID{k.Family, id}]
+		delete(messages, familyID{k.Family, id})
+		return m != nil && valid(m, value)
 	})
 	if err != nil {
 		return err
 	}
-	for id, m := range messages {
-		return store.Damage(t.At(m.queue.family.Number, "", id))
+	for m := range messages {
+		return store.Damage(t.At(m.family, "", m.id))
 	}
 	return nil
 }
 
 // checkRecords checks that no record has the id of a message, and that each has its expiry entry.
 // It adds those with a reason to failed.
-func (d *Domain) checkRecords(messages, failed map[uint64]*message) error {
+func (d *Domain) checkRecords(messages, failed map[familyID]*message) error {
 	type place struct {
 		family uint32
 		entry  expiryEntry
@@ -77,14 +83,12 @@ func (d *Domain) checkRecords(messages, failed map[uint64]*message) error {
 	expected := map[place]bool{}
 	err := d.Store.Each(store.QueueRecords, func(k store.Key, value []byte) bool {
 		r, ok := decodeRecord(k, value)
-		if !ok || messages[r.ID] != nil || r.ID > d.idLimit {
+		if !ok || messages[familyID{k.Family, r.ID}] != nil || r.ID > d.idLimit {
 			return false
 		}
 		expected[place{k.Family, r.expiry(k.Name, len(value))}] = true
 		if r.reasonBytes > 0 {
-			failed[r.ID] = &message{
-				details: &details{reasonBytes: r.reasonBytes}, queue: detachedQueue(k.Family, pattern.Route{}),
-			}
+			failed[familyID{k.Family, r.ID}] = &message{details: &details{reasonBytes: r.reasonBytes}}
 		}
 		return true
 	})

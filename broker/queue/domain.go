@@ -68,12 +68,28 @@ func (d *Domain) nextIDs(n int) uint64 {
 	first := max(d.lastID, floor) + 1
 	d.lastID = first + uint64(n) - 1
 	if d.lastID > d.idLimit {
-		d.idLimit = max(d.idLimit, floor) + idBlock
-		var batch store.Batch
-		batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, d.idLimit))
-		d.Store.Submit(store.Change{Batch: batch})
+		d.reserveIDs(max(d.idLimit, floor))
 	}
 	return first
+}
+
+// reserveIDs submits the block that follows an id. The lock of the ids is held.
+func (d *Domain) reserveIDs(after uint64) {
+	d.idLimit = after + idBlock
+	var batch store.Batch
+	batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, d.idLimit))
+	d.Store.Submit(store.Change{Batch: batch})
+}
+
+// RaiseIDs makes later ids exceed a floor, also after a crash that keeps any later change. It does not fail.
+func (d *Domain) RaiseIDs(floor uint64) error {
+	d.ids.Lock()
+	defer d.ids.Unlock()
+	d.lastID = max(d.lastID, floor)
+	if d.lastID > d.idLimit {
+		d.reserveIDs(d.lastID)
+	}
+	return nil
 }
 
 // highestID returns an id that no present message exceeds, and every later one does.
@@ -171,3 +187,10 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 // Drain announces the end of the broker. Sessions that end from now on are not held against their messages, and KEEP
 // grants the grace period too. It must precede GOAWAY, which clients answer with KEEP.
 func (d *Domain) Drain() { d.draining.Store(true) }
+
+// DrainFamily is Drain for one family, until that is unloaded.
+func (d *Domain) DrainFamily(number uint32) {
+	d.Look(number, func(f *family) { f.draining = true })
+}
+
+func (f *family) drains() bool { return f.draining || f.domain.draining.Load() }

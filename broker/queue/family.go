@@ -40,7 +40,8 @@ type family struct {
 	waiters     map[*message]*list.List // parked WAIT requests
 	progress    map[*message]string     // of reservations
 	sweeper     sweeper
-	configuring int // changes of policies that are not durable yet
+	configuring int  // changes of policies that are not durable yet
+	draining    bool // see DrainFamily
 }
 
 // backlog is the part of a family that follows from the stored rows. A Mirror hands it over whole.

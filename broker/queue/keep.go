@@ -27,7 +27,7 @@ func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		if d.ResumeLimitsAll || !s.Wants(wire.CapWorkers) {
 			granted = min(granted, domain.Ms(d.Limits.QueueResumeMs))
 		}
-		if d.draining.Load() {
+		if f.drains() {
 			granted += domain.Ms(d.Limits.DrainGraceMs)
 		}
 		f.keep(s, call, m, granted, now)

@@ -23,14 +23,23 @@ func (d *Domain) Load() error {
 	d.lastID = d.idLimit
 	if d.standby != nil {
 		if index := d.standby(); index != nil {
-			d.adopt(index)
-			return nil
+			return d.adopt(index)
 		}
 	}
+	return d.load(d.Store.Serving())
+}
+
+// LoadFamily is Load for one family that is not loaded.
+func (d *Domain) LoadFamily(number uint32) error {
+	d.bodies.forget(number)
+	return d.load(d.Store.For(number).Rows())
+}
+
+func (d *Domain) load(stored store.Reader) error {
 	now, wall := d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())
 	var paths keyPaths
 	for _, t := range indexedTables[1:] {
-		err := d.Store.Each(t, func(row store.Key, value []byte) (valid bool) {
+		err := stored.Each(t, func(row store.Key, value []byte) (valid bool) {
 			b := d.Mailbox(row.Family)
 			b.Do(func() {
 				valid = b.Family.loadRow(t, row, value, &paths, now, wall)
@@ -43,7 +52,9 @@ func (d *Domain) Load() error {
 		}
 	}
 	for _, f := range d.families() {
-		f.Do(f.scheduleSweep)
+		if stored.Shows(f.Number) {
+			f.Do(f.scheduleSweep)
+		}
 	}
 	return nil
 }
@@ -80,6 +91,8 @@ func (f *family) loadRow(
 // decodeStored is decode for a message whose ids must have been issued.
 func (d *Domain) decodeStored(k store.Key, value []byte) (m *message, ok bool) {
 	m, ok = decode(k, value)
+	d.ids.Lock() // other families may be serving
+	defer d.ids.Unlock()
 	return m, ok && m.id <= d.idLimit && m.position <= d.idLimit
 }
 

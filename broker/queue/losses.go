@@ -45,7 +45,7 @@ func (f *family) onLastOwnAttempt(m *message) bool {
 // abandon handles a reservation whose session has ended. A kept one lasts until it expires.
 func (f *family) abandon(m *message) {
 	b := blameless
-	if !f.domain.draining.Load() {
+	if !f.drains() {
 		b = f.blameFor(m)
 	}
 	if !m.kept {

@@ -22,8 +22,10 @@ type Mirror struct {
 	shared   domain.Shared
 	ids      Domain // only its lastID and idLimit are used
 	families map[uint32]*mirroredFamily
-	paths    keyPaths
-	due      clock.Instant
+	// skipped are the families that have not served at some time. The takeover reads those that serve again from the store.
+	skipped map[uint32]bool
+	paths   keyPaths
+	due     clock.Instant
 }
 
 type mirroredFamily struct {
@@ -35,6 +37,9 @@ type mirroredFamily struct {
 
 // Mirrored reports whether an operation may change a row that the index has.
 func Mirrored(op store.Op) bool {
+	if op.Suspends() {
+		return true
+	}
 	if op.Verb == store.Delete && len(op.Key) > 0 && store.Table(op.Key[0]) == store.QueueRecords {
 		return true // a record is counted by its small expiry entry, whose deletion does not name the queue
 	}
@@ -48,7 +53,7 @@ func Mirrored(op store.Op) bool {
 
 // NewMirror returns the index of an empty store. The domain that takes it over needs the same clock.
 func NewMirror(limits *bounds.Limits, c clock.Clock) *Mirror {
-	x := &Mirror{families: map[uint32]*mirroredFamily{}, due: clock.Never}
+	x := &Mirror{families: map[uint32]*mirroredFamily{}, skipped: map[uint32]bool{}, due: clock.Never}
 	x.shared.Env = domain.Env{Limits: limits, Clock: c}
 	return x
 }
@@ -74,7 +79,14 @@ func (x *Mirror) now() (clock.Instant, time.Time) {
 }
 
 // Load reads the rows of one moment, until cancelled reports true.
-func (x *Mirror) Load(from store.Source, cancelled func() bool) (err error) {
+func (x *Mirror) Load(from store.Source, cancelled func() bool) error {
+	states, err := store.ReadFamilyStates(from)
+	if err != nil {
+		return err
+	}
+	for number, state := range states {
+		x.skipped[number] = !state.Serves()
+	}
 	now, wall := x.now()
 	for _, t := range indexedTables {
 		failed := from.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(key, value []byte) bool {
@@ -100,9 +112,16 @@ func (x *Mirror) Apply(ops []store.Op) error {
 	return nil
 }
 
-// change follows one operation. No broker deletes a range of these tables.
+// change follows one operation. A range of these tables is deleted only in a family that does not serve.
 func (x *Mirror) change(op store.Op, now clock.Instant, wall time.Time) error {
 	row := store.Split(op.Key)
+	if op.Suspends() {
+		x.skipped[row.Family] = true
+		delete(x.families, row.Family)
+	}
+	if x.skipped[row.Family] && store.Table(op.Key[0]) != store.QueueIDs {
+		return nil
+	}
 	if row.Family == 0 || op.Verb == store.DeleteRange {
 		return store.Damage(op.Key)
 	}
@@ -235,7 +254,7 @@ func (f *mirroredFamily) resume(now clock.Instant) {
 
 // adopt moves the index of a mirror into the domain. Its time grows with the queues and with what
 // is suspended, not with the messages.
-func (d *Domain) adopt(x *Mirror) {
+func (d *Domain) adopt(x *Mirror) error {
 	now := d.Clock.Now()
 	x.Advance(now)
 	for _, number := range slices.Sorted(maps.Keys(x.families)) {
@@ -251,4 +270,12 @@ func (d *Domain) adopt(x *Mirror) {
 			b.Family.scheduleSweep()
 		})
 	}
+	for number, skipped := range x.skipped {
+		if skipped && d.Store.For(number).State().Serves() {
+			if err := d.LoadFamily(number); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -15,7 +15,7 @@ const lostAndFound = "lost/and/found"
 
 // Salvage repairs the queues of a salvaged copy (ST-16).
 func Salvage(r *store.Repair) {
-	s := salvage{Repair: r, kept: map[uint64]keptMessage{}}
+	s := salvage{Repair: r, kept: map[familyID]keptJob{}}
 	r.Each(store.QueueMessages, s.message)
 	r.Each(store.QueueBodies, s.body)
 	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
@@ -26,7 +26,7 @@ func Salvage(r *store.Repair) {
 		}
 	})
 	r.Each(store.QueueReasons, func(k store.Key, _ []byte) {
-		if id, _ := k.Number(); s.kept[id] != (keptMessage{k.Family, true}) {
+		if id, _ := k.Number(); !s.kept[familyID{k.Family, id}].hasReason {
 			r.Delete(store.QueueReasons, k)
 		}
 	})
@@ -51,14 +51,12 @@ func Salvage(r *store.Repair) {
 
 type salvage struct {
 	*store.Repair
-	kept      map[uint64]keptMessage
+	kept      map[familyID]keptJob
 	highestID uint64
 }
 
-type keptMessage struct {
-	family    uint32
-	hasReason bool
-}
+// keptJob is a message or record that stays. The zero value is none.
+type keptJob struct{ present, hasReason bool }
 
 // detachedQueue returns as much of a queue as the keys of its messages need.
 func detachedQueue(number uint32, r pattern.Route) *queue {
@@ -69,7 +67,7 @@ func detachedQueue(number uint32, r pattern.Route) *queue {
 func (s *salvage) message(k store.Key, value []byte) {
 	m, ok := decode(k, value)
 	r, valid := domain.RouteOf(&route.Queue, k.Name)
-	if !ok || !valid || s.kept[m.id].family != 0 {
+	if !ok || !valid || s.kept[familyID{k.Family, m.id}].present {
 		s.Discard(store.QueueMessages, k)
 		return
 	}
@@ -93,16 +91,16 @@ func (s *salvage) message(k store.Key, value []byte) {
 		m.save(&batch, m.state, &d)
 		s.Change(batch...)
 	}
-	s.kept[m.id] = keptMessage{k.Family, d.reasonBytes > 0}
+	s.kept[familyID{k.Family, m.id}] = keptJob{true, d.reasonBytes > 0}
 }
 
 // body makes a dead letter of a body without a message. Its headers cannot be told from it, and stay at its end.
 func (s *salvage) body(k store.Key, value []byte) {
 	id, _ := k.Number()
 	r, _ := domain.RouteOf(&route.Queue, lostAndFound)
-	switch owner := s.kept[id].family; {
-	case owner == k.Family && k.Name == "":
-	case owner != 0 || id == 0 || k.Name != "":
+	switch {
+	case s.kept[familyID{k.Family, id}].present && k.Name == "":
+	case id == 0 || k.Name != "":
 		s.Discard(store.QueueBodies, k)
 	case len(value) > bounds.QueueBodyMax-len(r.Text()):
 		s.Lost(k.Family, "message %d of an unknown queue", id)
@@ -119,14 +117,14 @@ func (s *salvage) body(k store.Key, value []byte) {
 		}
 		m.save(&batch, dead, &d)
 		s.Change(batch...)
-		s.kept[id], s.highestID = keptMessage{family: k.Family}, max(s.highestID, id)
+		s.kept[familyID{k.Family, id}], s.highestID = keptJob{present: true}, max(s.highestID, id)
 	}
 }
 
 // record keeps a record unless its job is back, and rebuilds its expiry entry.
 func (s *salvage) record(k store.Key, value []byte) {
 	r, ok := decodeRecord(k, value)
-	if !ok || s.kept[r.ID].family != 0 {
+	if !ok || s.kept[familyID{k.Family, r.ID}].present {
 		s.Discard(store.QueueRecords, k)
 		return
 	}
@@ -138,5 +136,5 @@ func (s *salvage) record(k store.Key, value []byte) {
 	var batch store.Batch
 	r.save(&batch, k.Family, k.Name)
 	s.Change(batch...)
-	s.kept[r.ID], s.highestID = keptMessage{k.Family, r.reasonBytes > 0}, max(s.highestID, r.ID)
+	s.kept[familyID{k.Family, r.ID}], s.highestID = keptJob{true, r.reasonBytes > 0}, max(s.highestID, r.ID)
 }

@@ -248,7 +248,7 @@ func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyU
 			f.Store.SetFiles(batch, m.bodyKey(), jobs[i].files)
 		}
 		if first == ready && q.counts[ready]+q.counts[blocked]+q.counts[storing] <= shortQueue {
-			f.domain.bodies.put(m.id, jobs[i].value)
+			f.domain.bodies.put(f.Number, m.id, jobs[i].value)
 		}
 		s.last = m
 	}

@@ -34,10 +34,20 @@ func decodePeriod(value []byte) (p period, ok bool) {
 
 // Load reads all revocations. A malformed row fails the start, because skipping it would admit a
 // revoked client.
-func (l *List) Load() error {
+func (l *List) Load() error { return l.load(l.store.Serving()) }
+
+// LoadFamily replaces the revocations of a family that admits no session.
+func (l *List) LoadFamily(family uint32) error {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.store.Each(store.Revocations, func(k store.Key, value []byte) bool {
+	delete(l.families, family)
+	l.mu.Unlock()
+	return l.load(l.store.For(family).Rows())
+}
+
+func (l *List) load(stored store.Reader) error {
+	return stored.Each(store.Revocations, func(k store.Key, value []byte) bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
 		target, known := decodeTarget(k)
 		p, whole := decodePeriod(value)
 		l.setLocked(target, p)

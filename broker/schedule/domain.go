@@ -164,9 +164,14 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 }
 
 // Load is part of domain.Stored (H-07).
-func (d *Domain) Load() error {
+func (d *Domain) Load() error { return d.load(d.Store.Serving()) }
+
+// LoadFamily is Load for one family that is not loaded.
+func (d *Domain) LoadFamily(number uint32) error { return d.load(d.Store.For(number).Rows()) }
+
+func (d *Domain) load(stored store.Reader) error {
 	now := d.Clock.Wall()
-	err := d.Store.Each(store.ScheduleClaims, func(k store.Key, value []byte) bool {
+	err := stored.Each(store.ScheduleClaims, func(k store.Key, value []byte) bool {
 		var claim uint64
 		_, ok := store.ReadNumbers(value, &claim)
 		if b := d.Mailbox(k.Family); !minute(claim).farAheadOf(now) {
@@ -177,11 +182,11 @@ func (d *Domain) Load() error {
 	if err != nil {
 		return err
 	}
-	if err := d.Store.Each(store.Schedules, d.loadDefinition); err != nil {
+	if err := stored.Each(store.Schedules, d.loadDefinition); err != nil {
 		return err
 	}
 	var furthest minute
-	err = d.Store.Each(store.ScheduleTargets, func(k store.Key, value []byte) (ok bool) {
+	err = stored.Each(store.ScheduleTargets, func(k store.Key, value []byte) (ok bool) {
 		t, misses, ok := decodeTarget(value)
 		furthest = max(furthest, t.claimed)
 		b := d.Mailbox(k.Family)
@@ -194,7 +199,7 @@ func (d *Domain) Load() error {
 	if furthest.farAheadOf(now) {
 		d.Steps.Report(now.Sub(furthest.start()))
 	}
-	return d.Store.Each(store.ScheduleOptions, func(k store.Key, value []byte) (ok bool) {
+	return stored.Each(store.ScheduleOptions, func(k store.Key, value []byte) (ok bool) {
 		b := d.Mailbox(k.Family)
 		b.Do(func() { ok = b.Family.loadOptions(k, value) })
 		return ok

@@ -81,6 +81,7 @@ type Hub struct {
 
 	families    uint32
 	connections *fair.Pool
+	excluded    sync.Map     // families, as keys
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
 	revocations   Revocations // nil: there are none

@@ -9,6 +9,10 @@ var noSlot = ending{name: "connections_share", abrupt: true}
 // join counts the connection for its family, for as long as it has its slot. False: the session ends.
 func (s *Session) join() bool {
 	connections, family := s.hub.connections, s.Family()
+	if s.hub.excludes(family) {
+		s.end(frozen)
+		return false
+	}
 	if !connections.Take(family, 1) {
 		s.end(noSlot)
 		return false

@@ -142,6 +142,7 @@ const (
 	KVHolds             Table = 'H' // path, key: the version, holder and duration of a held key
 	StreamConsumers     Table = 'C' // path of a queue: the definition and position of its consumer
 	StreamRetention     Table = 'R' // path: the limits that a client has set
+	FamilyStates        Table = 'F' // whether it is frozen or being imported, and its identity; "reference", a key: a reference that an import has staged
 	FileReferences      Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
 

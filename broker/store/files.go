@@ -137,7 +137,7 @@ func (t Tenant) ReadBlock(ctx context.Context, id [16]byte, number uint32, buffe
 // CheckFiles checks that every reference has its owner, and reads every file that one names. The summary is empty without references.
 func (s *Store) CheckFiles() (summary string, err error) {
 	checked, owners, bytes := map[filestore.Name]uint64{}, 0, uint64(0)
-	err = eachReference(s.engine, func(key []byte, f Files) error {
+	err = eachReference(s.source, func(key []byte, f Files) error {
 		if _, found, err := s.engine.Get(OwnerKey(key)); err != nil {
 			return err
 		} else if !found {

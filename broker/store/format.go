@@ -36,6 +36,7 @@ func Formats() History {
 		{LeadsPrevious: true},                                                                                                  // 6, in which files of medium size are records of packs
 		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
 		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
+		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
 	}
 }
 
@@ -55,6 +56,9 @@ const FirstFormatWithHeldKeys = 8
 // FirstFormatWithStreamControl is the first format with stream consumers, headers of records, and
 // retention that a client has set.
 const FirstFormatWithStreamControl = 8
+
+// FirstFormatWithFamilyStates is the first format with frozen and imported families.
+const FirstFormatWithFamilyStates = 9
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

@@ -14,7 +14,10 @@ const dataIDLimit = 1 << 53
 // identity tells one history of the data from another that began with the same backup (ST-30, ST-31).
 type identity struct{ id, floor uint64 }
 
-func newIdentity(floor uint64) identity { return identity{1 + rand.Uint64N(dataIDLimit-1), floor} }
+// NewDataID returns a random identity.
+func NewDataID() uint64 { return 1 + rand.Uint64N(dataIDLimit-1) }
+
+func newIdentity(floor uint64) identity { return identity{NewDataID(), floor} }
 
 func (i identity) batch() Batch {
 	return Batch{{Verb: Set, Key: identityKey, Value: AppendNumbers(nil, i.id, i.floor)}}
@@ -46,6 +49,12 @@ func (s *Store) loadIdentity() error {
 
 // DataID returns the identity of the data, which a restore changes. It is never 0, and is valid from the domains' Load on.
 func (s *Store) DataID() uint64 { return s.identity.id }
+
+// DataID returns the identity of the family's data, which an import or a drop changes too.
+func (t Tenant) DataID() uint64 { return max(t.identity.id^t.State().IDMask, 1) }
+
+// MaskFor returns the FamilyState.IDMask that gives the family an identity.
+func (t Tenant) MaskFor(id uint64) uint64 { return (t.identity.id ^ id) % dataIDLimit }
 
 // CounterFloor returns the number that new message ids and KV versions must exceed: the time of the last restore in Unix
 // microseconds, or 0. It is valid from the domains' Load on.

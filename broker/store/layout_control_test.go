@@ -66,3 +66,12 @@ func writeRevocationLayouts(w *storetest.World) {
 	must(list.Add(revocation.Target{Family: 1, Claim: revocation.Subject, Value: "mailer"}, 0))
 	must(list.Add(revocation.Target{Family: 1, Claim: revocation.TokenID, Value: "id"}, time.Hour))
 }
+
+// writeFamilyLayouts stores the states of two families without data.
+func writeFamilyLayouts(t *testing.T, w *storetest.World) {
+	for family, state := range map[uint32]store.FamilyState{0x0103: {Frozen: true, IDMask: 0x0a0b}, 0x0104: {Importing: true}} {
+		if err := w.Store.For(family).SetState(state); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

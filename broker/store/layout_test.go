@@ -173,6 +173,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeStreamControlLayouts(t, s)
 	writeConsumerLayouts(t, s)
 	writeRevocationLayouts(w)
+	writeFamilyLayouts(t, w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
 	writeFileLayouts(t, w, s.FamilyNumber)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished

@@ -2,14 +2,10 @@ package store
 
 import (
 	"bytes"
-	"context"
-	"errors"
-	"io"
 	"iter"
 	"math"
 
 	"github.com/fitzwire/fitz/broker/store/filestore"
-	"github.com/fitzwire/fitz/internal/backup"
 )
 
 // Reader reads the store or one moment of it. It may wait for the disk, so its caller holds no lock. It can show a change before the Done
@@ -103,56 +99,4 @@ func (s *Store) FlushedSnapshot() (*Snapshot, error) {
 	}})
 	err := s.Await(taken)
 	return snapshot, err
-}
-
-// Backup writes all rows and files of one moment. One runs at a time, because each keeps old data from being freed; others wait until ctx ends.
-func (s *Store) Backup(ctx context.Context, w io.Writer) error {
-	if reason := s.Refusal(Reading); reason != "" {
-		return errors.New(reason)
-	}
-	select {
-	case s.copying <- struct{}{}:
-		defer func() { <-s.copying }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	snapshot, err := s.FlushedSnapshot()
-	if err != nil {
-		return err
-	}
-	defer snapshot.Close()
-	var corrupt error
-	var reading filestore.Name
-	out := &untilError{w, &corrupt} // a backup that lacks data must not get the checksum of a whole one
-	read := func(name filestore.Name, number uint32, buffer []byte) (filestore.Block, error) {
-		reading = name
-		return s.readBlock(ctx, name, number, buffer)
-	}
-	err = backup.Write(out, Formats().Latest(), func(yield func(key, value []byte) bool) {
-		for key, value := range snapshot.Scan([]byte{1}, []byte{lastByte}, false, &corrupt) {
-			if !yield(key, value) {
-				return
-			}
-		}
-		if corrupt == nil {
-			filePairs(snapshot.source, &corrupt, read)(yield)
-		}
-	})
-	if IsCorruption(err) && reading != (filestore.Name{}) {
-		return s.blameOwners(ctx, snapshot.source, reading, err)
-	}
-	return err
-}
-
-// untilError is a writer that fails once *err is set.
-type untilError struct {
-	w   io.Writer
-	err *error
-}
-
-func (u *untilError) Write(p []byte) (int, error) {
-	if *u.err != nil {
-		return 0, *u.err
-	}
-	return u.w.Write(p)
 }

@@ -146,6 +146,8 @@ func Describe(key []byte) string {
 		}
 	case Revocations:
 		what = fmt.Sprintf("the revocation of %s %q", k.Name, k.Suffix)
+	case FamilyStates:
+		what = "its state"
 	case LeaseHorizons:
 		what = "the lease horizon"
 	case LeaseTokens:

@@ -73,6 +73,7 @@ type Store struct {
 
 	identity identity
 	tenants  tenants
+	states   atomic.Pointer[FamilyStateMap]
 
 	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
 	pending       atomic.Int64           // bytes
@@ -131,6 +132,9 @@ func (s *Store) Open(e Engine, domains ...Loader) error {
 	s.engine, s.Reader = e, Reader{e, s, present}
 	s.volatile = e.Stats().Kind == "memory"
 	if err := s.loadIdentity(); err != nil {
+		return err
+	}
+	if err := s.loadFamilyStates(); err != nil {
 		return err
 	}
 	e.OnCorruption(func(c *Corruption) { _ = s.checked(c) }) // no request waits for it

@@ -32,6 +32,7 @@ type room struct {
 	added       atomic.Int64  // bytes that the family has set since the start
 	quota, disk atomic.Int64  // the values of added that use up the quota and the share of the disk, as Full last found them
 	owners      atomic.Uint64 // the tables whose rows may have files, by ownerBit
+	sealed      atomic.Bool   // see Seal
 }
 
 // plenty is a room that cannot be used up, and to which bytes can be added without an overflow.

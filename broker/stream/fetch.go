@@ -58,9 +58,9 @@ func (d *Domain) Fetch(s peer.Session, call peer.Call, sel pattern.Selector, req
 		return
 	}
 	d.Execute(s, call, store.Reading, len(req.Selector)+len(req.Filter), func(f *family, now clock.Instant) {
-		if req.HasDataID && req.DataID != d.Store.DataID() {
+		if req.HasDataID && req.DataID != f.Store.DataID() {
 			f.Decline(s, call, wire.CodeStreamLogReplaced, fmt.Sprintf(
-				"the data was restored or replaced: the position belongs to data %d, and the broker has data %d", req.DataID, d.Store.DataID()))
+				"the data was restored or replaced: the position belongs to data %d, and the broker has data %d", req.DataID, f.Store.DataID()))
 			return
 		}
 		q.deadline = now.Add(domain.Ms(int64(req.EffectiveWait())))

@@ -10,11 +10,16 @@ import (
 )
 
 // Load is part of domain.Stored. It writes nothing.
-func (d *Domain) Load() error {
-	if err := d.loadSettings(); err != nil { // first, because they decide when records expire
+func (d *Domain) Load() error { return d.load(d.Store.Serving()) }
+
+// LoadFamily is Load for one family that is not loaded.
+func (d *Domain) LoadFamily(number uint32) error { return d.load(d.Store.For(number).Rows()) }
+
+func (d *Domain) load(stored store.Reader) error {
+	if err := d.loadSettings(stored); err != nil { // first, because they decide when records expire
 		return err
 	}
-	err := d.Store.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
+	err := stored.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
 		var h head
 		r, valid := domain.RouteOf(&route.Stream, k.Name)
 		if !valid || k.Suffix != "" || !h.decode(value) {
@@ -25,7 +30,7 @@ func (d *Domain) Load() error {
 		return true
 	})
 	for from := uint32(0); err == nil && from < math.MaxUint32; {
-		if from, err = d.nextWithTombstones(from); from == 0 {
+		if from, err = nextWithTombstones(stored, from); from == 0 {
 			break
 		}
 		b := d.Mailbox(from)
@@ -49,8 +54,8 @@ func (f *family) load(r pattern.Route, h head) {
 }
 
 // nextWithTombstones returns the first family after a number that has counters, or 0. It reads one row.
-func (d *Domain) nextWithTombstones(after uint32) (number uint32, err error) {
-	for key := range d.Store.Scan(store.StreamScopes.Key(after+1, "", nil), []byte{byte(store.StreamScopes) + 1}, false, &err) {
+func nextWithTombstones(stored store.Reader, after uint32) (number uint32, err error) {
+	for key := range stored.Scan(store.StreamScopes.Key(after+1, "", nil), []byte{byte(store.StreamScopes) + 1}, false, &err) {
 		if number = store.Split(key).Family; number == 0 {
 			return 0, store.Damage(key)
 		}

@@ -16,7 +16,7 @@ func (d *Domain) Locate(s peer.Session, call peer.Call, sel pattern.Selector, re
 	sel = sel.Clone()
 	d.Execute(s, call, store.Reading, len(req.Selector), func(f *family, _ clock.Instant) {
 		f.position(s, call, sel, req.Since, req.HasSince, func(call peer.Call, position uint64) {
-			s.Reply(call, domain.Encode(&wire.StreamLocateReply{Position: position, DataID: d.Store.DataID()}))
+			s.Reply(call, domain.Encode(&wire.StreamLocateReply{Position: position, DataID: d.Store.For(s.Family()).DataID()}))
 		})
 	})
 }

@@ -160,8 +160,8 @@ func (f *family) submitSetting(batch store.Batch, done func()) {
 	})
 }
 
-func (d *Domain) loadSettings() error {
-	return d.Store.Each(store.StreamRetention, func(k store.Key, value []byte) bool {
+func (d *Domain) loadSettings(stored store.Reader) error {
+	return stored.Each(store.StreamRetention, func(k store.Key, value []byte) bool {
 		s, ok := decodeSetting(k, value)
 		if ok {
 			b := d.Mailbox(k.Family)

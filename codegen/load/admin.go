@@ -20,6 +20,7 @@ func (l *loader) admin() model.Admin {
 				Open:       v.get("open").boolean(),
 				Guarded:    v.get("guarded").boolean(),
 				Changes:    v.get("changes").boolean(),
+				Body:       v.get("body").str(),
 				Scoped:     v.get("scoped").boolean(),
 				Parameters: list(v.get("parameters"), adminParameter),
 				Answers:    list(v.get("answers"), adminAnswer),

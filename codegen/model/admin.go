@@ -19,6 +19,7 @@ type AdminPath struct {
 	Open       bool   // it needs no admin token
 	Guarded    bool   // it needs the admin token also where none is configured
 	Changes    bool   // it answers POST instead of GET
+	Body       string // describes the bytes of the request's body; empty if it has none
 	Role       string // the least one of AdminRoles that may ask; empty if it is open
 	Scoped     bool   // without a parameter family, it shows a token for one family only that family
 	Parameters []*AdminParameter

@@ -74,6 +74,10 @@ func (g pages) operation(p *model.AdminPath) object {
 			responses[strconv.Itoa(a.Status)] = adminResponse(a)
 		}
 	}
+	if p.Body != "" {
+		content := object{model.AdminMedia["binary"]: object{"schema": object{"type": "string"}}}
+		op["requestBody"] = object{"required": true, "description": markdown(p.Body), "content": content}
+	}
 	var parameters []any
 	for _, q := range p.Parameters {
 		parameters = append(parameters, adminParameter(q))

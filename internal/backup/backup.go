@@ -74,7 +74,8 @@ func Write(w io.Writer, format int, pairs iter.Seq2[[]byte, []byte]) error {
 
 // Reader reads one backup.
 type Reader struct {
-	Format int // of the data, from 1 on
+	Format int     // of the data, from 1 on
+	Export *Export // nil in a backup of all families
 
 	from       *bufio.Reader
 	sum        hash.Hash
@@ -99,7 +100,10 @@ func NewReader(from io.Reader) (*Reader, error) {
 		return nil, ErrDamaged
 	}
 	r.Format = format
-	return r, r.advance()
+	if err := r.advance(); err != nil {
+		return nil, err
+	}
+	return r, r.readExport()
 }
 
 func (r *Reader) advance() (err error) {

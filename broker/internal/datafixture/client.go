@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -40,7 +41,7 @@ func environment(name string) string {
 func brokerArgs(dir string, attempts int) []string {
 	args := []string{
 		"--data-dir", dir, "--tcp", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--http", "off",
-		"--auth", "token", "--families", "258", "--family", "f1=1,f2=2,f257=257,f258=258", "--limit", fmt.Sprint("queue_attempts_max=", attempts),
+		"--auth", "token", "--families", "258", "--family", "f1=1,f2=2,f3=3,f257=257,f258=258", "--limit", fmt.Sprint("queue_attempts_max=", attempts),
 	}
 	for _, name := range []string{"command_deadline_kv_ms", "command_deadline_stream_ms", "connect_wait_ms"} {
 		args = append(args, "--limit", name+"=60000") // for a busy machine
@@ -119,9 +120,14 @@ func admin[T any](c *client, method, path string, query url.Values) (answer T) {
 }
 
 // request returns the body of the admin interface's answer.
-func (s site) request(method, path string, query url.Values) (body []byte, err error) {
+func (s site) request(method, path string, query url.Values) ([]byte, error) {
+	return s.send(method, path, query, nil)
+}
+
+// send is request with a body.
+func (s site) send(method, path string, query url.Values, content []byte) (body []byte, err error) {
 	defer catch(&err)
-	request := must(http.NewRequest(method, "http://"+s["admin"]+path+"?"+query.Encode(), nil))
+	request := must(http.NewRequest(method, "http://"+s["admin"]+path+"?"+query.Encode(), bytes.NewReader(content)))
 	request.Header.Set("Authorization", "Bearer "+secret)
 	response := must((&http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}).Do(request))
 	defer response.Body.Close()

@@ -139,6 +139,12 @@ type Tenant struct {
 	StorageQuotaBytes uint64 `json:"storage_quota_bytes"`
 	// Why this family cannot add data: its quota, or space that is reserved for other families.
 	StorageProblem string `json:"storage_problem,omitempty"`
+	// An operator has frozen it, so its clients are turned away.
+	Frozen bool `json:"frozen,omitempty"`
+	// An import is running or being removed, so its clients are turned away.
+	Importing bool `json:"importing,omitempty"`
+	// The identity of its data, if an import or a drop has made that differ from the store's.
+	DataID uint64 `json:"data_id,omitempty"`
 }
 
 // BoundUse is an object: one limit of the process.

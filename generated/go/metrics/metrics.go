@@ -35,6 +35,9 @@ type Broker struct {
 	// FamilyStorageQuotaBytes is fitz_family_storage_quota_bytes: a family's storage_quota, or 0 if it has none; labels:
 	// family.
 	FamilyStorageQuotaBytes *prometheus.GaugeVec
+	// FamilyFrozen is fitz_family_frozen: 1 while a family turns its clients away, because it is frozen or being imported;
+	// labels: family.
+	FamilyFrozen *prometheus.GaugeVec
 	// FamilyStorageFull is fitz_family_storage_full: 1 while a family cannot add data because of its quota, or because the
 	// remaining space is reserved for other families; labels: family.
 	FamilyStorageFull *prometheus.GaugeVec
@@ -72,6 +75,7 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		FamilyConnections:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_connections", Help: "Connections and retained sessions of a family, which count for its share of connections_max."}, []string{"family"}),
 		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a family's data takes. On disk this is an estimate."}, []string{"family"}),
 		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A family's storage_quota, or 0 if it has none."}, []string{"family"}),
+		FamilyFrozen:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen", Help: "1 while a family turns its clients away, because it is frozen or being imported."}, []string{"family"}),
 		FamilyStorageFull:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_full", Help: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}, []string{"family"}),
 		AcceptFailuresTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
 		PreauthEvictionsTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),

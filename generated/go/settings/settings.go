@@ -57,6 +57,11 @@ const (
 	AdminPathQueueCancel         = "/v1/queues/cancel"        // removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted
 	AdminPathStreamRecords       = "/v1/streams/records"      // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"               // one consistent copy of all durable data, for fitzd restore
+	AdminPathFamilyFreeze        = "/v1/family/freeze"        // sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen
+	AdminPathFamilyThaw          = "/v1/family/thaw"          // loads a frozen family and admits its clients again
+	AdminPathFamilyExport        = "/v1/family/export"        // one consistent copy of a family's durable data, in the format of a backup
+	AdminPathFamilyImport        = "/v1/family/import"        // fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile
+	AdminPathFamilyDrop          = "/v1/family/drop"          // removes all data of a frozen family, which stays frozen
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
 	AdminPathQueues              = "/v1/queues"               // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathDeadLetters         = "/v1/queues/dead"          // dead letters with their bodies. One listing runs at a time; others wait for it
@@ -129,6 +134,11 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/cancel":        {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "ids"}},
 	"/v1/streams/records":      {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":               {Guarded: true, Role: AdminRoleAdmin},
+	"/v1/family/freeze":        {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
+	"/v1/family/thaw":          {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
+	"/v1/family/export":        {Guarded: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
+	"/v1/family/import":        {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number", "from", "move", "bytes"}},
+	"/v1/family/drop":          {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
 	"/v1/kv/routes":            {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/queues":               {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/queues/dead":          {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "selector", "limit", "large_bodies"}},

@@ -172,12 +172,17 @@ func (s *security) adminTLS() (*tls.Config, error) {
 
 // ask sends a request and returns the body of its success.
 func (k *asker) ask(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
+	return k.send(ctx, path, query, nil)
+}
+
+// send is ask for a request that may have a body.
+func (k *asker) send(ctx context.Context, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
 	method, broken := http.MethodGet, exitUnavailable
 	if settings.AdminPaths[path].Changes {
 		method = http.MethodPost
 		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { broken = exitLost }})
 	}
-	request, err := http.NewRequestWithContext(ctx, method, k.url+path, nil)
+	request, err := http.NewRequestWithContext(ctx, method, k.url+path, body)
 	if err != nil {
 		return nil, usage("--admin: %w", err)
 	}
@@ -187,8 +192,8 @@ func (k *asker) ask(ctx context.Context, path string, query url.Values) (io.Read
 	}
 	response, err := k.client.Do(request)
 	switch {
-	case err != nil && broken == exitLost:
-		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface did not answer, and may have made the change: %w", err)}
+	case err != nil && broken == exitLost: // not wrapped: the broken pipe of a connection would count as the end of the output
+		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface did not answer, and may have made the change: %v", err)}
 	case err != nil:
 		return nil, &failure{code: broken, err: fmt.Errorf("the admin interface cannot be reached: %w", err)}
 	case response.StatusCode != http.StatusOK:
@@ -251,6 +256,11 @@ func (k *asker) decode(ctx context.Context, path string, query url.Values, into 
 	if err != nil {
 		return err
 	}
+	return k.decodeAnswer(path, answer, into)
+}
+
+// decodeAnswer reads one JSON object, and closes the answer.
+func (k *asker) decodeAnswer(path string, answer io.ReadCloser, into any) error {
 	defer func() { _ = answer.Close() }() // what matters was read
 	if err := json.NewDecoder(io.LimitReader(answer, pageBytesMax)).Decode(into); err != nil {
 		return fmt.Errorf("%s: %w", k.url+path, err)

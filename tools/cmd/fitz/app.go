@@ -156,6 +156,7 @@ type grammar struct {
 		Handover handoverCmd      `cmd:"" help:"Move the lead to another node."`
 		Checksum checksumCmd      `cmd:"" help:"Print a checksum of one node's data."`
 	} `cmd:"" help:"Inspect and manage a cluster, through any node's admin interface."`
+	Family   familyCmds  `cmd:"" help:"Move a tenant to another broker or cluster, or restore one."`
 	Status   statusCmd   `cmd:"" help:"Show a broker's status, from its admin interface."`
 	Overview overviewCmd `cmd:"" help:"Show a broker's health, recent traffic and fullest limits."`
 	Sessions sessionsCmd `cmd:"" help:"List client sessions, or show what one of them holds."`

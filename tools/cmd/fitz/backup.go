@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 
 	"filippo.io/age"
 
@@ -24,8 +26,8 @@ type backupCmd struct {
 	File  string `arg:"" type:"file" completes:"files" help:"File to write, or - for standard output."`
 	Admin admin  `embed:""`
 
-	Recipients     []string `name:"age-recipient" sep:"none" placeholder:"KEY" help:"Encrypt the backup for this public key of age. May be repeated."`
-	RecipientFiles []string `name:"age-recipients-file" sep:"none" type:"file" placeholder:"PATH" help:"Encrypt the backup for the public keys in this file, one a line. May be repeated."`
+	Recipients     []string `name:"age-recipient" sep:"none" placeholder:"KEY" help:"Encrypt the file for this public key of age. May be repeated."`
+	RecipientFiles []string `name:"age-recipients-file" sep:"none" type:"file" placeholder:"PATH" help:"Encrypt the file for the public keys in this file, one a line. May be repeated."`
 }
 
 // Help is the long help text.
@@ -39,7 +41,10 @@ can read it. A backup written to standard output is complete only if the exit co
 }
 
 // Run writes a backup.
-func (c *backupCmd) Run(a *app) error {
+func (c *backupCmd) Run(a *app) error { return c.save(a, settings.AdminPathBackup, nil) }
+
+// save writes the answer of a path that has the format of a backup.
+func (c *backupCmd) save(a *app, path string, query url.Values) error {
 	a.yielded = c.File == "-"
 	if _, terminal := a.terminal(); a.yielded && terminal {
 		return usage("cannot write a backup to a terminal: name a file, or redirect standard output")
@@ -53,14 +58,19 @@ func (c *backupCmd) Run(a *app) error {
 	}
 	return c.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var file counting
+		p := a.startProgress("writing", 0)
 		write := func(w io.Writer) error {
-			file.to = w
-			return encryption.Encrypt(&file, recipients, func(w io.Writer) error { return k.backup(ctx, w) })
+			file.to = io.MultiWriter(w, p)
+			return encryption.Encrypt(&file, recipients, func(w io.Writer) error { return k.backup(ctx, path, query, w) })
 		}
 		if a.yielded {
 			err = write(a.stdout)
 		} else {
 			err = replaceFile(c.File, write)
+		}
+		p.stop()
+		if errors.Is(err, syscall.EPIPE) { // which other commands take for a success
+			return errors.New("the output was closed before the end")
 		}
 		if err != nil {
 			return err
@@ -91,8 +101,8 @@ func (c *backupCmd) recipients() ([]age.Recipient, error) {
 }
 
 // backup copies a backup while it verifies it.
-func (k *asker) backup(ctx context.Context, w io.Writer) error {
-	answer, err := k.ask(ctx, settings.AdminPathBackup, nil)
+func (k *asker) backup(ctx context.Context, path string, query url.Values, w io.Writer) error {
+	answer, err := k.ask(ctx, path, query)
 	if err != nil {
 		return err
 	}

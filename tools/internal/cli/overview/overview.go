@@ -70,7 +70,7 @@ func Lines(s *adminapi.Status) []string {
 
 // tenants shows what each family uses. A single family without a quota would only repeat the totals.
 func tenants(all []adminapi.Tenant) []string {
-	if len(all) == 0 || len(all) == 1 && all[0].StorageQuotaBytes == 0 {
+	if len(all) == 0 || len(all) == 1 && all[0].StorageQuotaBytes == 0 && problemOf(all[0]) == "-" {
 		return nil
 	}
 	rows := [][]string{{"FAMILY", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
@@ -79,10 +79,21 @@ func tenants(all []adminapi.Tenant) []string {
 		if t.StorageQuotaBytes > 0 {
 			quota = display.Size(t.StorageQuotaBytes)
 		}
-		problem := cmp.Or(display.Text(t.StorageProblem), "-")
+		problem := problemOf(t)
 		rows = append(rows, []string{number(uint64(t.Family)), number(t.Connections), display.Size(t.StorageBytes), quota, problem})
 	}
 	return append(display.Table(rows), "")
+}
+
+// problemOf returns why a family does not work, or a dash.
+func problemOf(t adminapi.Tenant) string {
+	switch {
+	case t.Importing:
+		return "being imported"
+	case t.Frozen:
+		return "frozen"
+	}
+	return cmp.Or(display.Text(t.StorageProblem), "-")
 }
 
 // store describes the store. One without files has no file system to speak of.

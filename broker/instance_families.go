@@ -1,0 +1,42 @@
+package broker
+
+import (
+	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/families"
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// familyLoaders returns what reads a family's rows, in the order of a start.
+func (d *durable) familyLoaders() []families.Loader {
+	return []families.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule, d.consumer}
+}
+
+// newFamilyManager connects package families to the layers of the instance.
+func (in *instance) newFamilyManager() *families.Manager {
+	return families.New(families.Options{
+		Store: in.store, Clock: in.clock, Log: in.log, Sessions: in.hub, Running: in.acceptor.running,
+		Domains: []families.Domain{in.consumer, in.schedule, in.commit, in.kv, in.stream, in.queue},
+		Loaders: in.familyLoaders(), Drain: in.queue.DrainFamily, LeasesEnd: in.lease.WithheldUntil,
+		Counters: map[store.Table]func(uint64) error{
+			store.QueueIDs: in.queue.RaiseIDs, store.KVVersions: in.kv.RaiseVersions, store.LeaseTokens: in.lease.RaiseTokens,
+		},
+		Format: in.role.replication().format,
+	})
+}
+
+func (in *instance) adminFamilies() admin.Families {
+	return admin.Families{Manager: in.familyManager, Describe: in.tenant}
+}
+
+// loadFrozen loads the frozen families and hides unfinished imports, for a check of the data.
+func (d *durable) loadFrozen() error {
+	d.store.HideImports()
+	for _, family := range d.store.FamilyStates().Where(func(f store.FamilyState) bool { return f.Frozen && !f.Importing }) {
+		for _, l := range d.familyLoaders() {
+			if err := l.LoadFamily(family); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+type familyCmds struct {
+	Freeze freezeCmd       `cmd:"" help:"Turn a family's clients away, and stop its data from changing."`
+	Thaw   thawCmd         `cmd:"" help:"Let a frozen family serve again."`
+	Export familyExportCmd `cmd:"" help:"Write all data of a family."`
+	Import familyImportCmd `cmd:"" help:"Fill an empty family from an export or a backup."`
+	Drop   familyDropCmd   `cmd:"" help:"Remove all data of a frozen family."`
+}
+
+// familyNumber is the flag of a command that acts on a whole family, and so has no default.
+type familyNumber struct {
+	Number uint32 `name:"family" required:"" placeholder:"N" help:"Family (tenant) number."`
+}
+
+func (f familyNumber) query() url.Values { return url.Values{"number": {fmt.Sprint(f.Number)}} }
+
+// showFamily prints the result of a change, with a line for people.
+func (a *app) showFamily(t adminapi.Tenant, what string) error {
+	if a.json {
+		return a.printJSON(a.stdout, t)
+	}
+	return a.print(fmt.Sprintf("family %d %s", t.Family, what))
+}
+
+type freezeCmd struct {
+	Family familyNumber `embed:""`
+	Admin  admin        `embed:""`
+}
+
+// Help is the long help text.
+func (*freezeCmd) Help() string {
+	return `The family's clients get drain_grace_ms to finish, as at a shutdown, and then retry until it is thawed. Its schedules, stream
+consumers, retention and expiry stop. The command returns when no client can still trust a lease, which for one that has fallen silent takes
+up to session_idle_ms. The family stays frozen after a restart or failover, and all others keep working.
+
+` + needsToken
+}
+
+// freezeNoteAfter is how long a freeze waits before it says why.
+const freezeNoteAfter = 2 * time.Second
+
+// Run freezes a family.
+func (c *freezeCmd) Run(a *app) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		noted := make(chan struct{})
+		note := time.AfterFunc(freezeNoteAfter, func() {
+			defer close(noted)
+			a.note("waiting for the family's clients to leave, and for their leases to end")
+		})
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyFreeze, c.Family.query())
+		if !note.Stop() {
+			<-noted
+		}
+		if err != nil {
+			return err
+		}
+		return a.showFamily(t, "is frozen")
+	})
+}
+
+type thawCmd struct {
+	Family familyNumber `embed:""`
+	Admin  admin        `embed:""`
+}
+
+// Help is the long help text.
+func (*thawCmd) Help() string {
+	return `The family is loaded as at a start of the broker, and its clients reconnect.
+
+` + needsToken
+}
+
+// Run thaws a family.
+func (c *thawCmd) Run(a *app) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyThaw, c.Family.query())
+		if err != nil {
+			return err
+		}
+		return a.showFamily(t, "is serving")
+	})
+}
+
+type familyExportCmd struct {
+	Family familyNumber `embed:""`
+	Copy   backupCmd    `embed:""`
+}
+
+// Help is the long help text.
+func (*familyExportCmd) Help() string {
+	return `The export is a consistent snapshot with all that a backup has of the family, and is written like one: see "fitz backup --help".
+To move the family, freeze it first. Otherwise it keeps working, and its later writes are not in the export.
+
+` + needsToken
+}
+
+// Run exports a family.
+func (c *familyExportCmd) Run(a *app) error {
+	return c.Copy.save(a, settings.AdminPathFamilyExport, c.Family.query())
+}
+
+type familyDropCmd struct {
+	Family  familyNumber `embed:""`
+	Admin   admin        `embed:""`
+	Confirm confirmation `embed:""`
+}
+
+// Help is the long help text.
+func (*familyDropCmd) Help() string {
+	return `It removes the family's keys, queues, streams, consumers, schedules, attachments and revocations, all or nothing. The family
+stays frozen, so that a client which was left behind cannot start on empty data.
+
+` + needsToken
+}
+
+// Run drops a family.
+func (c *familyDropCmd) Run(a *app) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		if !c.Confirm.Yes {
+			return c.preview(ctx, a, k)
+		}
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyDrop, c.Family.query())
+		if err != nil {
+			return err
+		}
+		return a.showFamily(t, "is empty, and stays frozen")
+	})
+}
+
+// preview prints what a drop would remove.
+func (c *familyDropCmd) preview(ctx context.Context, a *app, k *asker) error {
+	status, err := object[adminapi.Status](ctx, k, settings.AdminPathStatus, nil)
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(status.Tenants, func(t adminapi.Tenant) bool { return t.Family == c.Family.Number })
+	if at < 0 {
+		return usage("the broker has no family %d", c.Family.Number)
+	}
+	t, first := status.Tenants[at], ""
+	if !t.Frozen {
+		first = "freeze it and "
+	}
+	return a.showFamily(t, fmt.Sprintf("at %s would lose about %s; %sadd --yes to confirm", k.url, display.Size(t.StorageBytes), first))
+}

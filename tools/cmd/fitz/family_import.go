@@ -1,0 +1,147 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+
+	"filippo.io/age"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/backup"
+	"github.com/fitzwire/fitz/internal/backup/encryption"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+type familyImportCmd struct {
+	File   string       `arg:"" type:"file" completes:"files" help:"An export or a backup, or - for standard input."`
+	Family familyNumber `embed:""`
+	Admin  admin        `embed:""`
+
+	From          uint32   `placeholder:"N" help:"The family to take from a backup. By default it has the number of --family."`
+	Move          bool     `help:"Keep stream positions valid. Use it only for the export of a frozen family that has not served since."`
+	IdentityFiles []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted file, as age-keygen writes it. May be repeated."`
+}
+
+// Help is the long help text.
+func (*familyImportCmd) Help() string {
+	return `The data appears whole or not at all, also if the broker crashes. A frozen family stays frozen until "fitz family thaw". Any other
+turns its clients away during the import. Message ids, KV versions and a cluster's fencing tokens continue above those of the source.
+Without --move the family gets a new identity, so readers with a stored position fail with stream.log_replaced, as after a restore.
+
+` + needsToken
+}
+
+// Run imports a family.
+func (c *familyImportCmd) Run(a *app) error {
+	var identities []age.Identity
+	for _, path := range c.IdentityFiles {
+		more, err := encryption.ReadIdentities(path)
+		if err != nil {
+			return usage("--age-identity-file: %w", err)
+		}
+		identities = append(identities, more...)
+	}
+	source, err := a.input(c.File)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		query, size := c.query(), uint64(0)
+		if file, ok := source.(*os.File); ok {
+			if size, err = c.verify(ctx, a, file, identities, query); err != nil {
+				return c.unreadable(err)
+			}
+		}
+		t, err := c.send(ctx, a.startProgress("importing", size), k, source, identities, query)
+		if err != nil {
+			return err
+		}
+		if t.Frozen {
+			return a.showFamily(t, "is imported, and stays frozen until fitz family thaw")
+		}
+		return a.showFamily(t, "is imported and serving")
+	})
+}
+
+func (c *familyImportCmd) query() url.Values {
+	query := c.Family.query()
+	query.Set("move", fmt.Sprint(c.Move))
+	if c.From != 0 {
+		query.Set("from", fmt.Sprint(c.From))
+	}
+	return query
+}
+
+func (c *familyImportCmd) unreadable(err error) error {
+	return fmt.Errorf("nothing was imported: %s: %w", display.Text(c.File), err)
+}
+
+// verify reads a regular file to its end and rewinds it, so that a corrupt one, or one that is too large, never stops the family. It
+// adds the family's size to the query, and returns that of the file. Any other file can be read only once, and has size 0.
+func (c *familyImportCmd) verify(ctx context.Context, a *app, file *os.File, identities []age.Identity, query url.Values) (uint64, error) {
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return 0, err
+	}
+	p := a.startProgress("verifying", uint64(info.Size()))
+	defer p.stop()
+	plain, err := encryption.Decrypt(io.TeeReader(file, p), identities)
+	if err != nil {
+		return 0, err
+	}
+	r, err := backup.NewReader(plain)
+	if err != nil {
+		return 0, err
+	}
+	from, bytes := cmp.Or(c.From, c.Family.Number), 0
+	if r.Export != nil {
+		from = r.Export.Family
+	}
+	err = r.Each(func(key, value []byte) error {
+		if backup.FamilyOf(key) == from {
+			bytes += len(key) + len(value)
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return 0, err
+	}
+	query.Set("bytes", fmt.Sprint(bytes))
+	_, err = file.Seek(0, io.SeekStart)
+	return uint64(info.Size()), err
+}
+
+// send passes the source to the broker, which verifies it as it arrives.
+func (c *familyImportCmd) send(
+	ctx context.Context, p *progress, k *asker, source io.Reader, identities []age.Identity, query url.Values,
+) (t adminapi.Tenant, err error) {
+	defer p.stop()
+	plain, err := encryption.Decrypt(io.TeeReader(source, p), identities) // it waits for the first bytes, which the broker would not
+	if err != nil {
+		return t, c.unreadable(err)
+	}
+	answer, err := k.send(ctx, settings.AdminPathFamilyImport, query, endOnError{plain})
+	if err != nil {
+		return t, err
+	}
+	err = k.decodeAnswer(settings.AdminPathFamilyImport, answer, &t)
+	return t, err
+}
+
+// endOnError ends where its reader fails, as on a corrupt chunk of an encrypted stream. The broker then answers that the input is
+// incomplete, whereas a broken request would leave the outcome unknown.
+type endOnError struct{ io.Reader }
+
+func (r endOnError) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil {
+		err = io.EOF
+	}
+	return n, err
+}
