@@ -125,6 +125,8 @@ inside:
     reason: "needs a data directory or a backup in another format, which no peer can write"
   - clauses: [A-26, A-27, A-28, ST-20, ST-21]
     reason: "how this broker divides its resources; a client sees only the errors and resets of other rules, and a test in the broker fills each limit"
+  - clauses: [ST-40, ST-41, ST-42, ST-43, ST-44, ST-45, ST-46]
+    reason: "needs the admin interface, and scenarios speak only to the listeners of clients"
   - clauses: [ST-30, ST-31]
     reason: "needs a restore, which no peer can bring about"
   - clauses: ["CL-*", L-84, P-25, P-26, P-27, Q-74, Q-76]

@@ -648,6 +648,13 @@ clauses:
   ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
+  ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}, {test: broker/families TestClusterWithAnOlderNodeRejectsEveryChange}]}
+  ST-41: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
+  ST-42: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}]}
+  ST-43: {proof: [{test: broker/families TestImportIsWholeOrAbsentAfterAPowerCut}, {test: broker/families TestUnfinishedImportIsInNoBackup}, {test: tools/internal/e2e/clustertest TestFamilyMovesBetweenClustersUnderLoad}]}
+  ST-44: {proof: [{test: broker/families TestBadImportChangesNothing}, {test: broker/families TestImportThatDoesNotFitChangesNothing}]}
+  ST-45: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestOneFamilyIsRestoredFromAFullBackup}]}
+  ST-46: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}, {test: broker/families TestSalvageFreezesAFamilyWithAnUnfinishedImport}]}
   # stream-consumers.md
   S-90: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestCreatingAgainChangesNothing}, {test: broker/consumer TestInvalidDefinitionsAreRejected}, {test: broker/consumer TestStartInTheFutureIsRejected}, {test: broker/consumer TestRepliesWaitForTheFsync}, {test: broker/consumer TestLimitsOfAFamily}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}, {test: broker/cluster TestStreamConsumersWaitForEveryNodeAndOutlastAFailover}]}
   S-91: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestStartAndSeek}, {test: broker/consumer TestUpdateAndDeleteLeaveTheJobs}, {test: broker/consumer TestChangeDuringAReadDiscardsThePage}, {test: broker/internal/e2e TestPermissionsOfStreamConsumers}]}

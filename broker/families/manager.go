@@ -157,7 +157,7 @@ func (m *Manager) Drop(family uint32) error {
 func requireEmpty(t store.Tenant) error {
 	row, err := t.FirstRow()
 	if row != "" {
-		return fmt.Errorf("%w: it has %s; to replace its data, run fitz family freeze and drop first", ErrNotEmpty, row)
+		return fmt.Errorf("%w (%s); to replace its data, run fitz family freeze and drop first", ErrNotEmpty, row)
 	}
 	return err
 }

@@ -214,6 +214,7 @@ func TestOpenAPI(t *testing.T) {
 	d.checkConsole()
 	d.checkCluster()
 	d.checkRevocations()
+	d.checkFamilies()
 	for path, operations := range d.document.Paths {
 		if len(operations) != 1 {
 			t.Errorf("%s: only one method is served", path)
