@@ -94,7 +94,7 @@ func findingsOf(s *adminapi.Status, limits []adminapi.LimitUse, withDeadLetters 
 		add(warning, adminapi.FindingKindStorage, "free disk space is less than twice storage_reserve_bytes, below which writes are rejected")
 	}
 	for _, t := range s.Tenants {
-		if (t.Frozen || t.Importing) && t.StorageBytes > 0 { // a family that has moved away and is dropped needs no attention
+		if t.Frozen && !t.Empty || t.Importing { // a family that has moved away and is dropped needs no attention
 			add(warning, adminapi.FindingKindState, "family %d is frozen or being imported, and turns its clients away", t.Family)
 		}
 		if t.StorageProblem != "" && s.Storage.Problem == "" {

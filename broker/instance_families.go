@@ -8,7 +8,7 @@ import (
 
 // familyLoaders returns what reads a family's rows, in the order of a start.
 func (d *durable) familyLoaders() []families.Loader {
-	return []families.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule, d.consumer}
+	return []families.Loader{d.kv, d.queue, d.stream, d.schedule, d.consumer}
 }
 
 // newFamilyManager connects package families to the layers of the instance.
@@ -20,7 +20,7 @@ func (in *instance) newFamilyManager() *families.Manager {
 		Counters: map[store.Table]func(uint64) error{
 			store.QueueIDs: in.queue.RaiseIDs, store.KVVersions: in.kv.RaiseVersions, store.LeaseTokens: in.lease.RaiseTokens,
 		},
-		Format: in.role.replication().format,
+		MergeRevocations: in.revocations.Merge, Format: in.role.replication().format,
 	})
 }
 

@@ -42,6 +42,10 @@ func (in *instance) tenant(family uint32) adminapi.Tenant {
 	state := stored.State()
 	t.StorageBytes, t.StorageProblem = uint64(stored.Usage()), stored.Full()
 	t.Frozen, t.Importing = state.Frozen, state.Importing
+	if state.Frozen && !state.Importing {
+		row, err := stored.FirstRow()
+		t.Empty = row == "" && err == nil
+	}
 	if state.IDMask != 0 {
 		t.DataID = stored.DataID()
 	}

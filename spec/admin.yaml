@@ -411,10 +411,11 @@ paths:
     doc: "Loads a frozen family and admits its clients again."
     parameters:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: empty, type: string, example: "true", doc: "true thaws the family even if it has no data."}
     answers:
       - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
-      - {status: 409, type: failure, doc: "Another operation on the family is running, or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
+      - {status: 409, type: failure, doc: "Another operation on the family is running, it has no data (family.empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the family's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_export:
     path: /v1/family/export
@@ -448,11 +449,11 @@ paths:
     path: /v1/family/drop
     guarded: true
     changes: true
-    doc: "Removes all data of a frozen family, which stays frozen."
+    doc: "Removes all data of a frozen family but its revocations. It stays frozen."
     parameters:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
     answers:
-      - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
+      - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, empty: true, data_id: 4503599627370497}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Another operation on the family is running, it is not frozen (family.not_frozen), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
@@ -820,6 +821,7 @@ types:
       - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
       - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
       - {name: frozen, type: bool, optional: true, doc: "An operator has frozen it, so its clients are turned away."}
+      - {name: empty, type: bool, optional: true, doc: "It is frozen and has no data."}
       - {name: importing, type: bool, optional: true, doc: "An import is running or being removed, so its clients are turned away."}
       - {name: data_id, type: u64, optional: true, doc: "The identity of its data, if an import or a drop has made that differ from the store's."}
   bound_use:

@@ -205,7 +205,7 @@ func writeCopy(
 	write func(context.Context, io.Writer) error, reject func(http.ResponseWriter, error),
 ) {
 	w.Header().Set("Content-Type", "application/octet-stream")
-	out := &steadyWriter{w: w}
+	out := &steadyWriter{w: w, window: windowOf(r)}
 	err := write(r.Context(), out)
 	if store.IsCorruption(err) {
 		log.Error("a backup has failed on corrupt data", "error", err)
@@ -223,14 +223,15 @@ func writeCopy(
 	}
 }
 
-// steadyWriter lets an answer take any time, while the client takes each part within writeWindow.
+// steadyWriter lets an answer take any time, while the client takes each part within a window.
 type steadyWriter struct {
-	w     http.ResponseWriter
-	bytes int
+	w      http.ResponseWriter
+	window time.Duration
+	bytes  int
 }
 
 func (s *steadyWriter) Write(p []byte) (int, error) {
-	extendWrite(s.w)
+	extendWriteBy(s.w, s.window)
 	s.bytes += len(p)
 	return s.w.Write(p)
 }
@@ -238,6 +239,17 @@ func (s *steadyWriter) Write(p []byte) (int, error) {
 // writeWindow is how long a client may take for one part of an answer.
 const writeWindow = 10 * time.Second
 
-func extendWrite(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeWindow)) // a writer without deadlines needs none
+// windowOf returns how long a client may take for one part of the answer to a request. The reader of an export is often an import,
+// which may itself wait for that long.
+func windowOf(r *http.Request) time.Duration {
+	if r.URL.Path == settings.AdminPathFamilyExport {
+		return readWindow
+	}
+	return writeWindow
+}
+
+func extendWrite(w http.ResponseWriter) { extendWriteBy(w, writeWindow) }
+
+func extendWriteBy(w http.ResponseWriter, window time.Duration) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(window)) // a writer without deadlines needs none
 }

@@ -24,7 +24,7 @@ func (o Options) familyPages() map[string]http.Handler {
 	m := o.Families.Manager
 	return map[string]http.Handler{
 		settings.AdminPathFamilyFreeze: o.familyChange(m.Freeze),
-		settings.AdminPathFamilyThaw:   o.familyChange(m.Thaw),
+		settings.AdminPathFamilyThaw:   http.HandlerFunc(o.thawFamily),
 		settings.AdminPathFamilyDrop:   o.familyChange(m.Drop),
 		settings.AdminPathFamilyExport: http.HandlerFunc(o.exportFamily),
 		settings.AdminPathFamilyImport: http.HandlerFunc(o.importFamily),
@@ -48,6 +48,16 @@ func (o Options) familyChange(change func(family uint32) error) http.HandlerFunc
 	}
 }
 
+func (o Options) thawFamily(w http.ResponseWriter, r *http.Request) {
+	family, q := familyNumber(r)
+	empty := q.flag("empty")
+	if q.wrong != nil {
+		q.wrong.refuse(w)
+		return
+	}
+	o.answerFamily(w, r, family, o.Families.Manager.Thaw(family, empty))
+}
+
 func (o Options) exportFamily(w http.ResponseWriter, r *http.Request) {
 	family, q := familyNumber(r)
 	if q.wrong != nil {
@@ -62,8 +72,7 @@ func (o Options) importFamily(w http.ResponseWriter, r *http.Request) {
 	body := newSteadyBody(w, r)
 	defer body.discardRest()
 	family, q := familyNumber(r)
-	i := families.Import{Input: body, Bytes: q.number("bytes", 0), Move: q.Get("move") == "true"}
-	q.require(!q.Has("move") || i.Move || q.Get("move") == "false", "move", "true or false")
+	i := families.Import{Input: body, Bytes: q.number("bytes", 0), Move: q.flag("move")}
 	if q.Has("from") {
 		i.From = q.positive("from")
 	}
@@ -96,6 +105,7 @@ func refuseFamily(w http.ResponseWriter, err error) {
 		{families.ErrBusy, http.StatusConflict, "family.busy"},
 		{families.ErrNotFrozen, http.StatusConflict, "family.not_frozen"},
 		{families.ErrNotEmpty, http.StatusConflict, "family.not_empty"},
+		{families.ErrEmpty, http.StatusConflict, "family.empty"},
 		{families.ErrInput, http.StatusUnprocessableEntity, "import.invalid"},
 		{families.ErrFrozen, http.StatusServiceUnavailable, "family.frozen"},
 	} {
@@ -107,10 +117,10 @@ func refuseFamily(w http.ResponseWriter, err error) {
 	refuseStorage(w, err)
 }
 
-// livePaths have the parameter family, and show only what its sessions hold. They work while it is frozen.
+// livePaths have the parameter family, and need none of its stored data. They work while it is frozen.
 var livePaths = []string{
 	settings.AdminPathLeases, settings.AdminPathNoticeSubscriptions, settings.AdminPathRPCWorkers, settings.AdminPathRPCRoutes,
-	settings.AdminPathSessions,
+	settings.AdminPathSessions, settings.AdminPathRevocations, settings.AdminPathRevocationAdd, settings.AdminPathRevocationRemove,
 }
 
 // serve passes a request to its page. One that uses a family's stored data is rejected while the family is frozen, because it would

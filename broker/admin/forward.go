@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -65,21 +66,24 @@ func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Con
 			if r.URL.Path == settings.AdminPathFamilyImport {
 				admitted.Body = newSteadyBody(w, admitted)
 			}
-			proxy.ServeHTTP(steadyResponse{w}, admitted)
+			proxy.ServeHTTP(steadyResponse{w, windowOf(r)}, admitted)
 		}
 	})
 }
 
 // steadyResponse lets a forwarded answer take any time, as steadyWriter does.
-type steadyResponse struct{ http.ResponseWriter }
+type steadyResponse struct {
+	http.ResponseWriter
+	window time.Duration
+}
 
 func (s steadyResponse) WriteHeader(status int) {
-	extendWrite(s.ResponseWriter)
+	extendWriteBy(s.ResponseWriter, s.window)
 	s.ResponseWriter.WriteHeader(status)
 }
 
 func (s steadyResponse) Write(p []byte) (int, error) {
-	extendWrite(s.ResponseWriter)
+	extendWriteBy(s.ResponseWriter, s.window)
 	return s.ResponseWriter.Write(p)
 }
 

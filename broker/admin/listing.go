@@ -75,7 +75,7 @@ type pager[T any] struct {
 // ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
 func (p pager[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q := &parameters{Values: r.URL.Query()}
-	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w}), limit: p.most, resumable: p.cursor != nil}
+	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w, window: writeWindow}), limit: p.most, resumable: p.cursor != nil}
 	if q.Has("limit") {
 		stream.limit = min(p.most, uint64(q.positive("limit")))
 	}

@@ -36,6 +36,12 @@ func (q *parameters) positive(name string) uint32 {
 	return n
 }
 
+// flag returns a parameter that is true or false, or false if it is absent.
+func (q *parameters) flag(name string) bool {
+	q.require(!q.Has(name) || q.Get(name) == "true" || q.Get(name) == "false", name, "true or false")
+	return q.Get(name) == "true"
+}
+
 // number returns a decimal parameter, or absent.
 func (q *parameters) number(name string, absent uint64) uint64 {
 	if !q.Has(name) {

@@ -79,7 +79,7 @@ func (m *Manager) exclude(family uint32) (wait func()) {
 
 // admit undoes exclude.
 func (m *Manager) admit(family uint32) {
-	m.Sessions.CloseRevoked(family) // a session may have been checked before the revocations were loaded
+	m.Sessions.CloseRevoked(family) // a session may have been checked before an import added revocations
 	m.Sessions.Exclude(family, false)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -91,8 +91,11 @@ func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i I
 		return badInput("%w", err)
 	case err != nil:
 		return err
-	case imported.RowCount == 0 && r.Export == nil:
-		return badInput("the backup has no data of family %d", i.From)
+	case imported.RowCount == 0:
+		return badInput("the input has no data of family %d", i.From)
+	}
+	if err := m.MergeRevocations(imported.Revocations); err != nil {
+		return err
 	}
 	// Unless the family moves, its source may have issued more numbers since, and will use its stream offsets again (ST-31).
 	id, floor := store.NewDataID(), uint64(max(m.Clock.Wall().UnixMicro(), 0))

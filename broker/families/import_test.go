@@ -15,6 +15,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/backup"
@@ -95,7 +96,13 @@ func TestFamilyMovesBesideAnotherWithTheSameIDs(t *testing.T) {
 	source.fails(drop, "number=3", nil, "family.not_frozen", "freeze")
 	source.ok(drop, "number=1", nil)
 	source.restart()
-	source.ok(thaw, "number=1", nil)
+	source.fails(thaw, "number=1", nil, "family.empty", "--empty")
+	source.fails(importPath, "number=2", source.ok(exportPath, "number=1", nil), "import.invalid", "no data of family 1")
+	if overview := source.ok(settings.AdminPathOverview, "", nil); bytes.Contains(overview, []byte("frozen")) {
+		t.Errorf("a family that has moved away needs no attention: %s", overview)
+	}
+	source.ok(thaw, "number=1&empty=true", nil)
+	source.ok(settings.AdminPathRevocationRemove, "family=1&claim=sub&value=moved", nil)
 	source.expectContents(1, source.contents(2))
 	source.expectContents(3, stays)
 	if err := source.resume(1, dataID); !errors.Is(err, fitz.ErrStreamLogReplaced) || source.tenant(1).DataID == 0 {
@@ -132,6 +139,14 @@ func TestOneFamilyIsRestoredFromAFullBackup(t *testing.T) {
 			t.Errorf("a position from before the restore: %v", err)
 		}
 		s.restart()
+	}
+	s.ok(freeze, "number=2", nil)
+	s.ok(settings.AdminPathRevocationAdd, "family=2&claim=sub&value=leaked", nil)
+	s.ok(drop, "number=2", nil)
+	s.ok(importPath, "number=2", whole)
+	s.ok(thaw, "number=2", nil)
+	if _, err := s.dial(2, "leaked"); !errors.Is(err, fitz.ErrAuthRejected) {
+		t.Errorf("a subject that was revoked after the backup: %v", err)
 	}
 	if n := s.numbers(2); min(n[0], n[1]) < uint64(time.Now().Add(-time.Hour).UnixMicro()) {
 		t.Errorf("the numbers %v may have been issued after the backup", n)
@@ -182,7 +197,7 @@ func TestBadImportChangesNothing(t *testing.T) {
 		}
 		return value
 	}), "import.invalid", "lacks a file")
-	s.fails(importPath, "number=2&move=true", rewrite(t, export, latest, func(key, value []byte) []byte {
+	s.fails(importPath, "number=3&move=true", rewrite(t, export, latest, func(key, value []byte) []byte {
 		if store.Table(key[0]) == store.Schedules {
 			return []byte{0xff}
 		}
@@ -253,7 +268,9 @@ func TestImportIsWholeOrAbsentAfterAPowerCut(t *testing.T) {
 			outcomes["whole"]++
 			continue
 		}
-		s.expectContents(2, empty)
+		if got := s.contents(2); len(got) != len(empty) { // the revocations may be merged already
+			t.Errorf("a part of the import is left:\n%s", strings.Join(got, "\n"))
+		}
 		s.await("a second import", func() bool {
 			status, _ := s.request(importPath, "number=2", bytes.NewReader(export))
 			return status != 409
@@ -319,5 +336,35 @@ func TestNewLeaderHasTheQueuesOfAnImportedFamily(t *testing.T) {
 	s.expectContents(3, native)
 	if ready := s.Status().Queue.Ready; ready != 2*5 || strings.Contains(s.log.String(), "discarded") {
 		t.Errorf("%d jobs are ready\n%s", ready, &s.log)
+	}
+}
+
+// ST-43: more files than one batch of references names, while the sweep removes every file without an owner or a hold.
+//
+//fitz:tier bulky
+func TestImportHoldsItsFilesUntilRowsNameThem(t *testing.T) {
+	t.Parallel()
+	s, ctx := newSite(t, "--storage", "memory"), t.Context()
+	c, body := s.connect(1), payload("large", 66_000)
+	for i := range bounds.StorageSliceMax + 40 {
+		s.must(c.KV().Put(ctx, keys, fmt.Sprint(i), body, nil))
+	}
+	export := s.ok(exportPath, "number=1", nil)
+	s.stop()
+	s = newSite(t, "--storage", "memory", "--limit", "attachment_idle_ms=1000")
+	manual := s.onManualClock()
+	input, feed := io.Pipe()
+	go func() {
+		for part := range slices.Chunk(export, 4<<20) {
+			_, _ = feed.Write(part) // the answer has any error
+			manual.Advance(time.Second)
+		}
+		feed.Close()
+	}()
+	if status, answer := s.request(importPath, "number=1", input); status != 200 {
+		t.Fatalf("%d %s", status, answer)
+	}
+	if files := s.Status().Attachments; files.Files != bounds.StorageSliceMax+40 || files.Missing > 0 || s.Load().Files > 0 {
+		t.Errorf("%+v, with %d holds", files, s.Load().Files)
 	}
 }

@@ -11,6 +11,7 @@
 package families
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ var (
 	ErrFrozen    = errors.New("the family is frozen or being imported, and its data is not loaded; see fitz family thaw")
 	ErrNotFrozen = errors.New("the family is not frozen; run fitz family freeze first")
 	ErrNotEmpty  = errors.New("the family is not empty")
+	ErrEmpty     = errors.New("the family has no data, as after a failed import, and stays frozen; to let it start without any, add --empty")
 	// ErrInput is the error of an import whose input is corrupt, or is not what the request needs.
 	ErrInput = errors.New("nothing was imported")
 )
@@ -71,6 +73,8 @@ type Options struct {
 	LeasesEnd func(family uint32) clock.Instant
 	// Counters makes later numbers exceed a floor, by the table that stores the counter.
 	Counters map[store.Table]func(floor uint64) error
+	// MergeRevocations adds imported rows to a family's revocations.
+	MergeRevocations func(store.Batch) error
 	// Format returns the data format of a cluster.
 	Format func() uint64
 	// Running is cancelled when the broker stops.
@@ -118,12 +122,16 @@ func (m *Manager) Freeze(family uint32) error {
 	})
 }
 
-// Thaw lets a frozen family serve again (ST-41). It does nothing to any other.
-func (m *Manager) Thaw(family uint32) error {
+// Thaw lets a frozen family serve again (ST-41). It does nothing to any other. One without data needs mayBeEmpty, so that
+// a script which has ignored a failed import cannot start its clients on nothing.
+func (m *Manager) Thaw(family uint32, mayBeEmpty bool) error {
 	return m.operate(family, store.Removing, func(t store.Tenant) error {
 		state := t.State()
 		if !state.Frozen {
 			return nil
+		}
+		if row, err := t.FirstRow(); row == "" && !mayBeEmpty {
+			return cmp.Or(err, ErrEmpty)
 		}
 		state.Frozen = false
 		return m.start(family, state)

@@ -93,14 +93,31 @@ func (l *List) Add(t Target, duration time.Duration) (adminapi.Revocation, error
 	}
 	ended, inForce := l.survey(t.Family, now)
 	if old, found := l.find(t); found {
-		p.since = old.since
-		if old.until == 0 || p.until != 0 && p.until < old.until {
-			p.until = old.until
-		}
+		p = old.extendedBy(p)
 	} else if inForce >= bounds.RevocationsMax {
 		return adminapi.Revocation{}, ErrFull
 	}
 	return describe(t, p), l.write(ended, map[Target]period{t: p})
+}
+
+// Merge adds the rows of an import, and returns once they are durable. Like Add it shortens no revocation. If a row is malformed,
+// nothing changes.
+func (l *List) Merge(rows store.Batch) error {
+	l.changing.Lock()
+	defer l.changing.Unlock()
+	added := map[Target]period{}
+	for _, row := range rows {
+		t, known := decodeTarget(store.Split(row.Key))
+		p, whole := decodePeriod(row.Value)
+		if !known || !whole {
+			return store.Damage(row.Key)
+		}
+		if old, found := l.find(t); found {
+			p = old.extendedBy(p)
+		}
+		added[t] = p
+	}
+	return l.write(nil, added)
 }
 
 // Remove undoes a revocation, and returns once that is durable.

@@ -19,6 +19,14 @@ func unixMilli(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }
 
 func (p period) over(now time.Time) bool { return p.until != 0 && p.until <= unixMilli(now) }
 
+// extendedBy returns the period with the later of both ends.
+func (p period) extendedBy(other period) period {
+	if p.until != 0 && (other.until == 0 || other.until > p.until) {
+		p.until = other.until
+	}
+	return p
+}
+
 func (p period) encode() []byte { return store.AppendNumbers(nil, p.since, p.until) }
 
 func (t Target) key() []byte { return store.Revocations.Key(t.Family, t.Claim, []byte(t.Value)) }
@@ -34,20 +42,10 @@ func decodePeriod(value []byte) (p period, ok bool) {
 
 // Load reads all revocations. A malformed row fails the start, because skipping it would admit a
 // revoked client.
-func (l *List) Load() error { return l.load(l.store.Serving()) }
-
-// LoadFamily replaces the revocations of a family that admits no session.
-func (l *List) LoadFamily(family uint32) error {
+func (l *List) Load() error {
 	l.mu.Lock()
-	delete(l.families, family)
-	l.mu.Unlock()
-	return l.load(l.store.For(family).Rows())
-}
-
-func (l *List) load(stored store.Reader) error {
-	return stored.Each(store.Revocations, func(k store.Key, value []byte) bool {
-		l.mu.Lock()
-		defer l.mu.Unlock()
+	defer l.mu.Unlock()
+	return l.store.Each(store.Revocations, func(k store.Key, value []byte) bool {
 		target, known := decodeTarget(k)
 		p, whole := decodePeriod(value)
 		l.setLocked(target, p)

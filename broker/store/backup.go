@@ -21,7 +21,7 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 // Export writes a backup that has only the family's data, and the counters that cover its numbers (ST-42). The family's state
 // must not change meanwhile.
 func (t Tenant) Export(ctx context.Context, w io.Writer) error {
-	spans := dataSpans(t.family)
+	spans := append(dataSpans(t.family), Revocations.spanOf(t.family))
 	for _, counter := range counterTables {
 		spans = append(spans, counter.spanOf(1))
 	}

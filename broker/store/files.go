@@ -15,6 +15,8 @@ type Replicator interface {
 	Replicate(name filestore.Name) Replication
 	// Fetch gets a corrupt block from another node, or the whole file if it is missing.
 	Fetch(ctx context.Context, name filestore.Name, number uint32) error
+	// Forget removes what this node has received of an unfinished file while it was a follower.
+	Forget(name filestore.Name)
 }
 
 // Replication is the copying of one upload. One goroutine at a time uses it, and an error fails the upload.

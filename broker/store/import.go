@@ -15,6 +15,8 @@ import (
 // Imported describes what an import has read.
 type Imported struct {
 	RowCount uint64
+	// Revocations are not written, because they are merged with those that the family has.
+	Revocations Batch
 	// Counters has the largest message id (QueueIDs), version (KVVersions) and fencing token (LeaseTokens) that the source may
 	// have used.
 	Counters map[Table]uint64
@@ -70,11 +72,20 @@ func (m *importer) take(key, value []byte) error {
 		}
 		m.Counters[table] = n
 		return nil
-	case family != m.from || !table.holdsData():
+	case family != m.from:
+		return nil
+	}
+	binary.BigEndian.PutUint32(key[1:], m.family)
+	if table == Revocations {
+		m.Revocations.Set(key, value)
+	}
+	if len(m.Revocations) > 2*bounds.RevocationsMax { // with room for those that have ended
+		return malformed("it has far more revocations than revocations_max")
+	}
+	if !table.holdsData() {
 		return nil
 	}
 	m.RowCount++
-	binary.BigEndian.PutUint32(key[1:], m.family)
 	if table == FileReferences {
 		key = FamilyStates.Key(m.family, stagedName, key)
 	}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 
@@ -20,24 +21,36 @@ func stagedSpan(family uint32) span {
 	return span{FamilyStates.Key(family, stagedName, nil), FamilyStates.End(family, stagedName)}
 }
 
+// finishingMax is how many files may wait for their fsync at once, so that they share it.
+const finishingMax = 32
+
 // fileImporter writes the files and references of an import.
 type fileImporter struct {
 	*importer
-	staged span  // the references that have not moved
-	begun  bool  // all rows are written
-	hold   *Hold // of the files whose references are not written yet
-	last   File  // the newest complete file
+	staged span // the references that have not moved
+	begun  bool // all rows are written
 
 	id     [16]byte
 	next   uint32  // the number of the next block; 0 between two files
 	upload *Upload // nil while a file is skipped
+	hold   *Hold   // of the file, so that the sweep spares one that is skipped
+
+	finishing []<-chan finished // in the order of the input
+	newest    *Hold             // of the last file that has left finishing, whose reference may wait for a second file
+	named     *Hold             // of the files in the references of the batch
+}
+
+// finished is a durable file, or why it is none.
+type finished struct {
+	hold *Hold
+	err  error
 }
 
 func newFileImporter(m *importer) *fileImporter {
-	return &fileImporter{importer: m, staged: stagedSpan(m.family), hold: m.files.NewHold()}
+	return &fileImporter{importer: m, staged: stagedSpan(m.family), named: m.files.NewHold()}
 }
 
-// take gets a block of any family.
+// take gets a block of any family, and owns its bytes.
 func (x *fileImporter) take(key, value []byte) error {
 	if familyOf(key) != x.from {
 		return nil
@@ -52,21 +65,13 @@ func (x *fileImporter) take(key, value []byte) error {
 		}
 	}
 	x.next++
-	if x.upload != nil {
-		if code, text := x.upload.Append(x.ctx, block); code != 0 {
-			return errors.New(text)
-		}
-	}
 	if !block.Last() {
-		return nil
+		return x.appendBlock(x.upload, block)
 	}
-	x.next, x.upload = 0, nil
-	x.last.ID = id
-	x.last.Size, _ = x.files.Size(x.nameOf(id))
-	if err := x.hold.Add(x.nameOf(id), x.last.Size); err != nil {
-		return err
-	}
-	return x.moveReferences()
+	upload, hold, result := x.upload, x.hold, make(chan finished, 1)
+	x.next, x.upload, x.hold, x.finishing = 0, nil, nil, append(x.finishing, result)
+	go func() { result <- finished{hold, x.finishFile(upload, hold, id, block)} }()
+	return x.awaitFiles(finishingMax - 1)
 }
 
 // begin starts a file. One that a drop or a failed import has left behind is used again if it is intact.
@@ -77,7 +82,7 @@ func (x *fileImporter) begin(id [16]byte) (err error) {
 			return err
 		}
 	}
-	x.id = id
+	x.id, x.hold = id, x.files.NewHold()
 	name := x.nameOf(id)
 	if size, found := x.files.Confirmed(name); found && x.hold.Add(name, size) == nil &&
 		x.files.Each(name, func(uint32, filestore.Block) error { return nil }) == nil {
@@ -86,8 +91,49 @@ func (x *fileImporter) begin(id [16]byte) (err error) {
 	if err := errors.Join(x.awaitRoom(), x.files.Discard(name)); err != nil {
 		return err
 	}
+	if x.replicator != nil { // a failover may have interrupted an earlier attempt
+		x.replicator.Forget(name)
+	}
 	x.upload, err = x.Upload(id)
 	return err
+}
+
+// appendBlock does nothing for a file that is skipped.
+func (x *fileImporter) appendBlock(upload *Upload, block filestore.Block) error {
+	if upload == nil {
+		return nil
+	}
+	if code, text := upload.Append(x.ctx, block); code != 0 {
+		return errors.New(text)
+	}
+	return nil
+}
+
+// finishFile stores the last block of a file, and holds it. It runs beside the importer.
+func (x *fileImporter) finishFile(upload *Upload, hold *Hold, id [16]byte, last filestore.Block) error {
+	if err := x.appendBlock(upload, last); err != nil {
+		upload.Abort()
+		return err
+	}
+	size, _ := x.files.Size(x.nameOf(id))
+	return hold.Add(x.nameOf(id), size)
+}
+
+// awaitFiles moves the references of the oldest files, until that many are left unfinished.
+func (x *fileImporter) awaitFiles(left int) error {
+	for len(x.finishing) > left {
+		file, previous := <-x.finishing[0], x.newest
+		x.finishing, x.newest = x.finishing[1:], file.hold
+		err := file.err
+		if err == nil {
+			err = x.moveReferences()
+		}
+		previous.Release()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveReferences moves the staged references up to the first whose file has not arrived.
@@ -99,7 +145,7 @@ func (x *fileImporter) moveReferences() (err error) {
 			return malformed("it has a malformed reference to a file")
 		}
 		for file := range files.all {
-			if failed := x.hold.Add(x.nameOf(file.ID), file.Size); errors.Is(failed, filestore.ErrUnknown) {
+			if failed := x.named.Add(x.nameOf(file.ID), file.Size); errors.Is(failed, filestore.ErrUnknown) {
 				x.staged.low = bytes.Clone(key)
 				return nil
 			} else if failed != nil {
@@ -110,9 +156,10 @@ func (x *fileImporter) moveReferences() (err error) {
 		if len(x.batch) < bounds.StorageSliceMax {
 			continue
 		}
-		if err := x.writeReferences(); err != nil {
+		if err := x.write(); err != nil {
 			return err
 		}
+		x.named.Release()
 	}
 	if err == nil {
 		x.staged.low = x.staged.high
@@ -120,21 +167,9 @@ func (x *fileImporter) moveReferences() (err error) {
 	return err
 }
 
-// writeReferences stores the batch, and holds only the newest file from then on, whose reference may wait for a second one.
-func (x *fileImporter) writeReferences() error {
-	err := x.write()
-	written := x.hold
-	defer written.Release()
-	x.hold = x.files.NewHold()
-	if err == nil && x.last.Present() {
-		err = x.hold.Add(x.nameOf(x.last.ID), x.last.Size)
-	}
-	return err
-}
-
 // finish follows the last pair of an intact input.
 func (x *fileImporter) finish() error {
-	if err := x.write(); err != nil {
+	if err := cmp.Or(x.awaitFiles(0), x.write()); err != nil {
 		return err
 	}
 	if err := x.moveReferences(); err != nil {
@@ -150,5 +185,10 @@ func (x *fileImporter) close() {
 	if x.upload != nil {
 		x.upload.Abort()
 	}
+	for _, result := range x.finishing {
+		(<-result).hold.Release()
+	}
 	x.hold.Release()
+	x.newest.Release()
+	x.named.Release()
 }

@@ -13,10 +13,10 @@ func compareSpans(a, b span) int { return bytes.Compare(a.low, b.low) }
 // counterTables each have one row for all families, under the key of family 1.
 var counterTables = []Table{KVVersions, QueueIDs, LeaseTokens}
 
-// holdsData reports whether a table's rows belong to their family, and move with it. A lease horizon does not: it describes the
-// clients of one cluster.
+// holdsData reports whether a table's rows belong to their family, and are replaced with it. A lease horizon describes the
+// clients of one cluster. A revocation is exported, but must outlast a drop, or a restore would readmit a leaked JWT.
 func (t Table) holdsData() bool {
-	return t != LeaseHorizons && t != FamilyStates && !slices.Contains(counterTables, t)
+	return t != LeaseHorizons && t != Revocations && t != FamilyStates && !slices.Contains(counterTables, t)
 }
 
 // spanOf returns a family's keys in a table.

@@ -19,6 +19,8 @@ import (
 
 const heading = "fitz backup 1\n"
 
+const gzipMagic = "\x1f\x8b"
+
 // formatKey is the key of the pair that names the format; its value is empty. Release 0.1.0 does not know this pair and would
 // restore it as a row. So it looks like a malformed row of the queue's id table, which that release quotes in its error message
 // instead of serving data that it cannot read.
@@ -85,7 +87,12 @@ type Reader struct {
 // NewReader reads a backup as far as its format.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{Format: 1, from: bufio.NewReader(from), sum: sha256.New()}
-	if line, _ := r.from.ReadSlice('\n'); string(line) != heading {
+	switch line, _ := r.from.ReadSlice('\n'); {
+	case len(line) == 0:
+		return nil, errors.New("this is not a backup: it is empty")
+	case bytes.HasPrefix(line, []byte(gzipMagic)):
+		return nil, errors.New("this is not a backup: it is compressed with gzip")
+	case string(line) != heading:
 		return nil, errors.New("this is not a backup, or it comes from a newer fitzd")
 	}
 	r.sum.Write([]byte(heading))

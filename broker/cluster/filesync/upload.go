@@ -31,6 +31,9 @@ func (r replicator) Replicate(name filestore.Name) store.Replication {
 	return &upload{replicator: r, name: name, changed: make(chan struct{}, 1), copies: map[uint64]*remoteCopy{}}
 }
 
+// Forget implements store.Replicator.
+func (r replicator) Forget(name filestore.Name) { r.abortIncoming(name) }
+
 // upload copies one file to the other members while a client writes it (CL-14). Each copy reads the
 // leader's file at its own pace, so a slow member costs no memory and delays no other.
 type upload struct {

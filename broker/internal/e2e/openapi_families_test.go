@@ -4,10 +4,12 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // checkFamilies moves a family, and gets each error of those paths.
@@ -15,12 +17,15 @@ func (d *described) checkFamilies() {
 	const freeze, thaw, drop = settings.AdminPathFamilyFreeze, settings.AdminPathFamilyThaw, settings.AdminPathFamilyDrop
 	const exportPath, importPath, target = settings.AdminPathFamilyExport, settings.AdminPathFamilyImport, "?number=1"
 	all, w := []string{freeze, thaw, drop, exportPath, importPath}, newControlled(d.t)
+	client := w.signIn(w.jwt("dev", "app", "", time.Hour, "queue://**"))
+	enqueueCopies(d.t, client, 1, wire.QueueEnqueueRequest{Route: jobQueue})
+	_ = client.Conn.Close() // so that the freeze need not wait for it
 	export := w.expect(http.StatusOK, rootToken, exportPath+target)
 	d.check(exportPath, w.request(rootToken, exportPath+target), false)
 	d.check(thaw, w.request(rootToken, thaw+target), false)
 	d.check(freeze, w.request(rootToken, freeze+target), false)
 	d.check(drop, w.request(rootToken, drop+target), false)
-	d.check(importPath, w.request(rootToken, importPath+target), true)
+	d.check(importPath, w.request(rootToken, importPath+target), false)
 
 	body, feed := io.Pipe()
 	answered := make(chan *http.Response, 1)

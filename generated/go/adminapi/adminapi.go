@@ -141,6 +141,8 @@ type Tenant struct {
 	StorageProblem string `json:"storage_problem,omitempty"`
 	// An operator has frozen it, so its clients are turned away.
 	Frozen bool `json:"frozen,omitempty"`
+	// It is frozen and has no data.
+	Empty bool `json:"empty,omitempty"`
 	// An import is running or being removed, so its clients are turned away.
 	Importing bool `json:"importing,omitempty"`
 	// The identity of its data, if an import or a drop has made that differ from the store's.

@@ -61,7 +61,7 @@ const (
 	AdminPathFamilyThaw          = "/v1/family/thaw"          // loads a frozen family and admits its clients again
 	AdminPathFamilyExport        = "/v1/family/export"        // one consistent copy of a family's durable data, in the format of a backup
 	AdminPathFamilyImport        = "/v1/family/import"        // fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile
-	AdminPathFamilyDrop          = "/v1/family/drop"          // removes all data of a frozen family, which stays frozen
+	AdminPathFamilyDrop          = "/v1/family/drop"          // removes all data of a frozen family but its revocations. It stays frozen
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
 	AdminPathQueues              = "/v1/queues"               // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathDeadLetters         = "/v1/queues/dead"          // dead letters with their bodies. One listing runs at a time; others wait for it
@@ -135,7 +135,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/streams/records":      {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":               {Guarded: true, Role: AdminRoleAdmin},
 	"/v1/family/freeze":        {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
-	"/v1/family/thaw":          {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
+	"/v1/family/thaw":          {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number", "empty"}},
 	"/v1/family/export":        {Guarded: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},
 	"/v1/family/import":        {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number", "from", "move", "bytes"}},
 	"/v1/family/drop":          {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"number"}},

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xb82ad023a40c827d
+	SpecFingerprint uint64 = 0x7e9f72e870fab5a3
 	HelloVersion           = 1
 )
 

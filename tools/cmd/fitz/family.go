@@ -74,6 +74,7 @@ func (c *freezeCmd) Run(a *app) error {
 type thawCmd struct {
 	Family familyNumber `embed:""`
 	Admin  admin        `embed:""`
+	Empty  bool         `help:"Thaw the family even if it has no data."`
 }
 
 // Help is the long help text.
@@ -86,7 +87,9 @@ func (*thawCmd) Help() string {
 // Run thaws a family.
 func (c *thawCmd) Run(a *app) error {
 	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
-		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyThaw, c.Family.query())
+		query := c.Family.query()
+		query.Set("empty", fmt.Sprint(c.Empty))
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyThaw, query)
 		if err != nil {
 			return err
 		}
@@ -120,7 +123,7 @@ type familyDropCmd struct {
 
 // Help is the long help text.
 func (*familyDropCmd) Help() string {
-	return `It removes the family's keys, queues, streams, consumers, schedules, attachments and revocations, all or nothing. The family
+	return `It removes the family's keys, queues, streams, consumers, schedules and attachments, all or nothing. Revocations stay. The family
 stays frozen, so that a client which was left behind cannot start on empty data.
 
 ` + needsToken

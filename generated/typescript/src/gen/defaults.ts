@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xb82ad023a40c827dn;
+export const specFingerprint = 0x7e9f72e870fab5a3n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

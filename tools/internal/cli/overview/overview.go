@@ -90,6 +90,8 @@ func problemOf(t adminapi.Tenant) string {
 	switch {
 	case t.Importing:
 		return "being imported"
+	case t.Empty:
+		return "frozen and empty"
 	case t.Frozen:
 		return "frozen"
 	}

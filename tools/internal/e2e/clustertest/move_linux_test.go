@@ -55,6 +55,8 @@ const (
 // fillTenant stores about that many megabytes, in keys, jobs and records of every size.
 func fillTenant(t *testing.T, client *fitz.Client, megabytes int) {
 	ctx, sizes := t.Context(), []int{100, 1000, 20_000, 30_000, 50_000, 60_000, 172_000}
+	_, err := client.Queue().Send(ctx, movedJobs, make([]byte, 12<<20), nil) // the first file, in which an import is interrupted
+	must(t, err)
 	const writers = 8
 	var wg sync.WaitGroup
 	for w := range writers {
@@ -72,7 +74,7 @@ func fillTenant(t *testing.T, client *fitz.Client, megabytes int) {
 		})
 	}
 	wg.Wait()
-	_, err := client.Schedule().Define(ctx, "schedule://test/move/leap/day", "0 0 29 2 *", []byte("payload"), &fitz.DefineOptions{Queue: movedJobs})
+	_, err = client.Schedule().Define(ctx, "schedule://test/move/leap/day", "0 0 29 2 *", []byte("payload"), &fitz.DefineOptions{Queue: movedJobs})
 	must(t, err)
 }
 
@@ -159,7 +161,7 @@ func TestFamilyMovesBetweenClustersUnderLoad(t *testing.T) {
 	input, err := interrupted.StdinPipe()
 	must(t, err)
 	must(t, interrupted.Start())
-	_, err = io.CopyN(input, stream, 9<<20)
+	_, err = io.CopyN(input, stream, 16<<20)
 	must(t, err)
 	leader := target.whole()
 	target.await(func() error {

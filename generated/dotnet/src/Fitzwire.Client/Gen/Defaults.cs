@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xb82ad023a40c827d;
+    public const ulong SpecFingerprint = 0x7e9f72e870fab5a3;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
