@@ -39,6 +39,8 @@ func (in *instance) overview() adminapi.Overview {
 	}
 	cluster := in.role.describeCluster()
 	o.Findings = findingsOf(&status, o.Limits, in.queue.FamiliesWithDeadLetters(), cluster.Nodes)
+	expired, notRenewed := in.host.vaultFindings()
+	o.Findings = append(slices.Insert(o.Findings, 0, expired...), notRenewed...)
 	o.Findings = append(o.Findings, differenceFindings(cluster)...)
 	o.Findings = append(o.Findings, failingFindings(in.queue.FailingQueues())...)
 	o.Findings = append(o.Findings, strandedFindings(in.queue.StrandedQueues())...)

@@ -31,7 +31,8 @@ type Broker struct {
 }
 
 // Start binds every listener of the configuration and serves them. When it returns an error, nothing is left running. It waits
-// for listen addresses that are not up and for key sets that cannot be fetched. ctx bounds the start only; Shutdown or Close end the broker.
+// for the secret store, for listen addresses that are not up and for key sets that cannot be fetched.
+// ctx bounds the start only; Shutdown or Close end the broker.
 func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, error) {
 	h, err := openHost(ctx, c, options)
 	if err != nil {
@@ -39,7 +40,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 	}
 	in, err := newInstance(h, h.acceptor, h.doors, standalone{})
 	if err != nil {
-		closeDoors(h.doors)
+		h.abandon()
 		return nil, err
 	}
 	in.listen()
@@ -49,6 +50,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 	}
 	if err != nil {
 		in.abort() // a start that fails logs only its reason (ST-07)
+		h.vault.Close()
 		return nil, err
 	}
 	h.refreshKeys()
@@ -101,6 +103,7 @@ func (b *Broker) Close() {
 
 func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 	b.instance.shutdown(ctx, why)
+	b.host.vault.Close()
 	b.stopped.Do(func() { b.host.log.Info("stopped") })
 }
 

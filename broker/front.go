@@ -17,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -60,7 +61,7 @@ func OpenFront(ctx context.Context, c *config.Config, options ...Option) (*Front
 		return nil, err
 	}
 	if err := h.awaitDependencies(ctx, func(*door) {}); err != nil {
-		closeDoors(h.doors)
+		h.abandon()
 		return nil, err
 	}
 	h.observed.noteStart(h.clock.Wall())
@@ -76,10 +77,17 @@ func (f *Front) Clock() clock.Clock { return f.host.clock }
 // Registerer takes the node's metrics.
 func (f *Front) Registerer() prometheus.Registerer { return f.host.observed.registry }
 
-// NoteCertificate sets the metric of when a listener's certificate expires.
+// NoteCertificate sets the metrics of the certificate between nodes, under the name listener.
 func (f *Front) NoteCertificate(listener string, until time.Time) {
-	f.host.observed.tls.CertificateExpiryTimestampSeconds.WithLabelValues(listener).Set(float64(until.Unix()))
+	var path string
+	if c := f.host.config.Cluster; c != nil && c.TLS != nil {
+		path = c.TLS.CertFile
+	}
+	f.host.noteCertificate(listener, path, until)
 }
+
+// Remote returns the secret store, or nil.
+func (f *Front) Remote() reload.Remote { return f.host.remote() }
 
 // Addresses is Broker.Addresses.
 func (f *Front) Addresses() map[string]string { return f.host.addresses }
@@ -156,7 +164,7 @@ func (f *Front) adminRefused(reason string) {
 // processMetrics are the prefixes of the metrics that count for the process, also while a lifetime runs.
 // A lifetime's writes include the wait for the other nodes, which says nothing about this node's disk.
 var processMetrics = []string{
-	"fitz_auth_", "fitz_reload_", "fitz_tls_", "fitz_start_time_", "fitz_log_", "fitz_ready",
+	"fitz_auth_", "fitz_reload_", "fitz_tls_", "fitz_vault_", "fitz_start_time_", "fitz_log_", "fitz_ready",
 	"fitz_storage_flush_seconds", "fitz_storage_writing_seconds",
 }
 
@@ -187,6 +195,7 @@ func (f *Front) gather() ([]*dto.MetricFamily, error) {
 // sample brings the node's own metrics up to date.
 func (f *Front) sample() {
 	f.node.Sample()
+	f.host.sampleVault()
 	ready := 0.0
 	if f.node.State() == adminapi.StatusStateReady {
 		ready = 1
@@ -206,4 +215,5 @@ func (f *Front) Close() {
 	a.audit.Flush()
 	a.adminSlots.End()
 	a.slots.End()
+	f.host.vault.Close()
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
@@ -37,11 +38,14 @@ func newHost(s *setup) *host {
 	return h
 }
 
-// openHost reads the keys and binds the addresses that are up. It serves nothing yet. After an error
-// every socket is closed.
+// openHost waits for the secret store, reads the keys and binds the addresses that are up. It serves
+// nothing yet. After an error every socket is closed.
 func openHost(ctx context.Context, c *config.Config, options []Option) (*host, error) {
 	h := newHost(newSetup(c, options))
 	err := h.countDescriptors()
+	if err == nil {
+		err = h.openVault(ctx, vault.Open)
+	}
 	if err == nil {
 		err = h.openKeys()
 	}
@@ -49,11 +53,17 @@ func openHost(ctx context.Context, c *config.Config, options []Option) (*host, e
 		err = h.bind(ctx)
 	}
 	if err != nil {
-		closeDoors(h.doors)
+		h.abandon()
 		return nil, err
 	}
 	h.acceptor = newAcceptor(h, h.setup, h.observed)
 	return h, nil
+}
+
+// abandon releases what openHost has opened, after a start that failed.
+func (h *host) abandon() {
+	closeDoors(h.doors)
+	h.vault.Close()
 }
 
 // door is one open socket that clients come through.

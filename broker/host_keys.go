@@ -12,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/input"
 )
@@ -30,10 +31,13 @@ type keys struct {
 // hasAdminTokens reports whether the admin interface asks for a token.
 func (k *keys) hasAdminTokens() bool { return k.adminToken != nil || k.namedTokens != nil }
 
-// Check reads every file that the broker would need, without listening anywhere. The error has the place where the first one that is wrong was
+// Check reads every file and reference that the broker would need, without listening anywhere. The error has the place where the first one that is wrong was
 // given.
 func Check(c *config.Config, options ...Option) error {
 	h := newHost(newSetup(c, options))
+	if err := h.openVault(context.Background(), vault.ReadOnce); err != nil {
+		return err
+	}
 	if err := h.openKeys(); err != nil || h.keys.authority == nil {
 		return err
 	}
@@ -79,7 +83,6 @@ func (h *host) openTLS(l config.Listener) error {
 	for _, reason := range transport.HandshakeReasons {
 		m.HandshakeFailuresTotal.WithLabelValues(reason)
 	}
-	expiry := m.CertificateExpiryTimestampSeconds.WithLabelValues(l.Name)
 	log := h.log.With("listener", l.Name)
 	opened, err := transport.OpenTLS(transport.TLSOptions{
 		CertFile: l.TLS.CertFile, KeyFile: l.TLS.KeyFile, ClientCAFile: l.TLS.ClientCAFile,
@@ -88,7 +91,7 @@ func (h *host) openTLS(l config.Listener) error {
 		HTTP:         l.Transport != config.TransportTCP, Clock: h.clock, Reload: h.reloading, Log: log,
 		Done:   m.HandshakesTotal.WithLabelValues(l.Name).Inc,
 		Failed: func(reason string) { m.HandshakeFailuresTotal.WithLabelValues(reason).Inc() },
-		Loaded: func(until time.Time) { expiry.Set(float64(until.Unix())) },
+		Loaded: func(until time.Time) { h.noteCertificate(l.Name, l.TLS.CertFile, until) },
 	})
 	if err != nil {
 		var clients *transport.ClientCAError
@@ -129,7 +132,8 @@ func (h *host) openAdminToken() error {
 
 // reloading reports how files of a kind are kept in step.
 func (h *host) reloading(kind string) reload.Options {
-	return reload.Options{Clock: h.clock, Every: settings.FileCheckMs * time.Millisecond, Log: h.log, Kind: kind}.Counted(h.observed.reload)
+	o := reload.Options{Clock: h.clock, Every: settings.FileCheckMs * time.Millisecond, Log: h.log, Kind: kind, Remote: h.remote()}
+	return o.Counted(h.observed.reload)
 }
 
 // refreshKeys keeps the key sets current until the host's acceptor stops.

@@ -26,6 +26,7 @@ type observed struct {
 	auth     *metrics.Auth
 	reload   *metrics.Reload
 	tls      *metrics.Tls
+	vault    *metrics.Vault
 }
 
 func newObserved() *observed {
@@ -33,7 +34,7 @@ func newObserved() *observed {
 	process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	o := &observed{
 		registry: r, process: process, broker: metrics.NewBroker(r), session: metrics.NewSession(r),
-		auth: metrics.NewAuth(r), reload: metrics.NewReload(r), tls: metrics.NewTls(r),
+		auth: metrics.NewAuth(r), reload: metrics.NewReload(r), tls: metrics.NewTls(r), vault: metrics.NewVault(r),
 	}
 	built := version.Of(programName, wire.SpecVersion, wire.SpecFingerprint)
 	o.broker.BuildInfo.WithLabelValues(built.Version, built.Commit, built.Fingerprint).Set(1)

@@ -15,7 +15,7 @@ func (h *host) openClientAuth(listeners []config.Listener) (err error) {
 	}
 	options := auth.Options{
 		Config: c.Auth, Limits: c.Limits, Clock: h.clock, Log: h.log, Metrics: h.observed.auth, Reload: h.observed.reload,
-		FetchLater: true, VerifyOnly: !uses(config.AuthToken),
+		Remote: h.remote(), FetchLater: true, VerifyOnly: !uses(config.AuthToken),
 	}
 	if uses(config.AuthToken) || uses(config.AuthPeer) && c.Auth.HasKeys() {
 		if h.keys.authority, err = auth.New(options); err != nil {

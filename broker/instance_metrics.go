@@ -9,6 +9,7 @@ import (
 
 // sample brings the metrics up to date that are looked at on request.
 func (in *instance) sample() {
+	in.host.sampleVault()
 	m := in.observed.broker
 	m.Ready.Set(0)
 	if in.ready() {

@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/vault"
 )
 
 // Option changes what a broker is made of. The defaults are those of fitzd.
@@ -33,6 +34,7 @@ type setup struct {
 	givenAddresses map[string]string // of WithAddress
 	opensAt        *clock.Instant    // of WithFailover; nil in a single broker
 	standby        *Standby          // of WithStandby
+	vault          *vault.Store      // of WithVault or openVault; nil without a secret store
 }
 
 func newSetup(c *config.Config, options []Option) *setup {
@@ -87,6 +89,12 @@ func WithListener(l config.Listener, socket net.Listener) Option {
 // WithAddress makes the addresses file and Addresses name an address that something else than the broker serves.
 func WithAddress(name, address string) Option {
 	return option(func(s *setup) { s.givenAddresses[name] = address })
+}
+
+// WithVault gives the broker the open secret store of its configuration, instead of having it open one.
+// The broker closes it.
+func WithVault(v *vault.Store) Option {
+	return option(func(s *setup) { s.vault = v })
 }
 
 // WithHistory samples the traffic in the background for /v1/history. Without it, a sample is taken only when that path is requested.

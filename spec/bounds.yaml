@@ -1434,6 +1434,22 @@ bounds:
     {default: 4194304, unit: "bytes", scope: "principals file", chosen_by: local, reaction: refuse,
      beyond: "the file is rejected",
      because: "A wrong path must not fill the broker's memory."}
+  vault_response_bytes_max:
+    {default: 1048576, least: 1024, unit: "bytes", scope: "response of the secret store", chosen_by: local, operator_may_change: true, reaction: refuse,
+     beyond: "the response is rejected, and the previous content stays in service",
+     because: "A wrong address or path must not fill the broker's memory."}
+  vault_issuers_max:
+    {default: 64, unit: "issuers", scope: "PKI mount of the secret store", chosen_by: local, reaction: refuse,
+     beyond: "the list is rejected, and the previous trust anchors stay in service",
+     because: "Each costs a request in every round."}
+  vault_request_ms:
+    {default: 10000, least: 100, unit: "ms", scope: "request to the secret store", chosen_by: local, operator_may_change: true, reaction: refuse,
+     beyond: "the request is cancelled and retried with exponential backoff",
+     because: "A store that hangs must not stop the renewals."}
+  vault_refresh_ms:
+    {default: 60000, least: 1000, unit: "ms", scope: "source in the secret store", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "the secret or trust anchor is read again",
+     because: "The store does not announce changes."}
   queue_metrics_series_max:
     {default: 1000, least: 0, unit: "queues with series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "further queues count only in the totals",

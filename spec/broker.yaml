@@ -56,6 +56,13 @@ settings:
   cluster_tls_ca:     {type: path, flag: cluster-tls-ca, env: FITZ_CLUSTER_TLS_CA, doc: "CA certificate in PEM that signs the certificates of all nodes. Reloaded when it changes."}
   cluster_tls_cert:   {type: path, flag: cluster-tls-cert, env: FITZ_CLUSTER_TLS_CERT, doc: "This node's certificate in PEM, issued for its name. Reloaded when it changes."}
   cluster_tls_key:    {type: path, flag: cluster-tls-key, env: FITZ_CLUSTER_TLS_KEY, doc: "Private key of this node's certificate as PEM."}
+  vault_address:      {type: text, flag: vault-address, env: FITZ_VAULT_ADDRESS, doc: "URL of OpenBao or Vault. Settings that name a file of certificates, keys or secrets then also take a vault:// reference."}
+  vault_ca:           {type: path, flag: vault-ca, env: FITZ_VAULT_CA, doc: "CA certificates in PEM for verifying the secret store. Without it, those of the OS."}
+  vault_namespace:    {type: text, flag: vault-namespace, env: FITZ_VAULT_NAMESPACE, doc: "Namespace in the secret store."}
+  vault_auth:         {type: enum, values: [token, approle, kubernetes], default: token, flag: vault-auth, env: FITZ_VAULT_AUTH, doc: "How the broker signs in to the secret store."}
+  vault_auth_mount:   {type: text, flag: vault-auth-mount, env: FITZ_VAULT_AUTH_MOUNT, doc: "Path of the auth method below auth/. Without it, approle or kubernetes."}
+  vault_role:         {type: text, flag: vault-role, env: FITZ_VAULT_ROLE, doc: "AppRole's role ID, or the name of the Kubernetes role."}
+  vault_credential_file: {type: path, flag: vault-credential-file, env: FITZ_VAULT_CREDENTIAL_FILE, doc: "File that holds the store's token, AppRole's secret ID or the service account's JWT, which is by default the pod's. It is read at each use."}
   log_level:          {type: enum, values: [debug, info, warn, error], default: info, flag: log-level, env: FITZ_LOG_LEVEL, doc: Minimum log level.}
   log_format:         {type: enum, values: [text, json], default: text, flag: log-format, env: FITZ_LOG_FORMAT, doc: Form of log records.}
   limits:             {type: limits, flag: limit, env: FITZ_LIMITS, doc: "Overrides a configurable limit, as NAME=VALUE."}

@@ -220,6 +220,9 @@ metrics:
     - {name: fitz_tls_handshakes_total, type: counter, labels: [listener], doc: TLS handshakes that were completed.}
     - {name: fitz_tls_handshake_failures_total, type: counter, labels: [reason], doc: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}
     - {name: fitz_tls_certificate_expiry_timestamp_seconds, type: gauge, labels: [listener], doc: Unix time at which a listener's active certificate expires.}
+  vault:
+    - {name: fitz_vault_failing, type: gauge, labels: [source], doc: "1 while a source in the secret store, or the sign-in, cannot be renewed."}
+    - {name: fitz_vault_certificate_lifetime_seconds, type: gauge, labels: [listener], doc: "Lifetime of the last certificate that the secret store signed for a listener."}
   cluster:
     - {name: fitz_cluster_is_leader, type: gauge, doc: "1 while this node leads the cluster."}
     - {name: fitz_cluster_has_leader, type: gauge, doc: "1 while this node knows a leader that serves."}

@@ -74,6 +74,8 @@ type Options struct {
 	Metrics *metrics.Auth
 	// Reload counts what happens to key files.
 	Reload *metrics.Reload
+	// Remote is the secret store, for files that are references. It may be nil.
+	Remote reload.Remote
 	// FetchLater makes New leave key sets with a URL to [Authority.Fetch]. Until that has succeeded,
 	// tokens of their issuers are rejected.
 	FetchLater bool
@@ -96,7 +98,7 @@ func (o Options) withDefaults() Options {
 }
 
 func (o Options) reloading(kind string) reload.Options {
-	return reload.Options{Clock: o.Clock, Every: fileCheck, Again: fileRecheck, Log: o.Log, Kind: kind}.Counted(o.Reload)
+	return reload.Options{Clock: o.Clock, Every: fileCheck, Again: fileRecheck, Log: o.Log, Kind: kind, Remote: o.Remote}.Counted(o.Reload)
 }
 
 // Authority verifies tokens. It is safe for concurrent use.
@@ -107,6 +109,7 @@ type Authority struct {
 	log       *slog.Logger
 	metrics   *metrics.Auth
 	reload    *metrics.Reload
+	remote    reload.Remote
 	audiences map[string]bool
 	issuers   map[string]bool // of HMAC tokens
 	// secret calls a function with the secret, and again when it returns false and the secret has changed since. nil with JWKS.
@@ -120,7 +123,7 @@ type Authority struct {
 // be there before the first client is: who is refused for want of a key does not come back.
 func New(o Options) (*Authority, error) {
 	o = o.withDefaults()
-	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload}
+	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload, remote: o.Remote}
 	a.shared.protectConnectors = a.config.ProtectConnectors
 	a.audiences, a.issuers = setOf(a.config.Audiences), setOf(a.config.Issuers)
 	if len(a.issuers) == 0 {
@@ -391,7 +394,7 @@ func (a *Authority) warnOfShortSecret(secret []byte) {
 }
 
 func (a *Authority) reloading(kind string) reload.Options {
-	return Options{Clock: a.clock, Log: a.log, Reload: a.reload}.reloading(kind)
+	return Options{Clock: a.clock, Log: a.log, Reload: a.reload, Remote: a.remote}.reloading(kind)
 }
 
 // Run fetches key sets again until ctx ends.

@@ -62,7 +62,7 @@ func (a *Authority) openKeySets() error {
 func (a *Authority) openKeySet(issuer, place string) (*keySet, error) {
 	set := &keySet{issuer: issuer, asked: make(chan struct{}, 1)}
 	var err error
-	if !strings.Contains(place, schemeEnd) {
+	if !strings.Contains(place, schemeEnd) || reload.IsRemote(place) {
 		set.file, err = reload.Open(a.reloading(reload.KindJWKS), func(content [][]byte) (keys, error) {
 			return a.parseKeySet(set, place, content[0])
 		}, a.limits.JwksResponseBytesMax, place)

@@ -13,7 +13,7 @@ import (
 
 // digest returns this node's settings as the others compare them.
 func (n *Node) digest() agreement.Digests {
-	return agreement.Digest(n.options.Config, n.options.TLS != nil)
+	return agreement.Digest(n.options.Config, n.options.TLS != nil, n.front.Remote())
 }
 
 // redigest follows the files that the settings name, as often as the broker reloads them.

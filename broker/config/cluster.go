@@ -82,7 +82,7 @@ func (b *builder) cluster() {
 		c.Listen = b.clusterListen(listen)
 	}
 	if ca.text != "" || cert.text != "" || key.text != "" {
-		c.TLS = &ClusterTLS{CAFile: ca.text, CertFile: cert.text, KeyFile: key.text}
+		c.TLS = &ClusterTLS{CAFile: ca.text, CertFile: cert.text, KeyFile: keyPlace(cert.text, key.text)}
 	}
 	b.config.Cluster = c
 }

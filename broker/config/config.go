@@ -16,6 +16,7 @@ import (
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/stream"
+	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -107,6 +108,8 @@ type Config struct {
 	BackupIdentities              []string // the files of its private keys, if it is encrypted
 	SalvageFrom                   string   // the directory that Salvage reads
 	KeepOlder                     bool     // of Salvage
+	// Vault is nil unless a setting refers to the secret store.
+	Vault *vault.Config
 	// Cluster is nil for a single broker.
 	Cluster *Cluster
 	// CertDir and CertNodes are the arguments of IssueCerts.
@@ -391,6 +394,7 @@ func (b *builder) build() {
 	for _, l := range b.file.listeners {
 		b.fileListener(l, standard)
 	}
+	b.vault()
 	if !b.flags.action.serves() {
 		return // they serve no client, and in a container they run without the broker's keys
 	}

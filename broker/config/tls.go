@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 // What a listener with TLS wants of client certificates.
@@ -89,6 +90,7 @@ func (b *builder) defaultTLS() *TLS {
 // empty for the default, and prefix is before their names.
 func (b *builder) tls(p tlsParts, where, prefix string) *TLS {
 	given := p.given()
+	p.key.text = keyPlace(input.Clean(p.cert.text), p.key.text)
 	switch {
 	case given < 0 && where == "":
 		return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/input"
@@ -37,8 +38,14 @@ func cleanedItems(typ, text string) []string {
 	return items
 }
 
-// path returns the path that the value of the setting name means.
+// path returns the path that the value of the setting name means, or its reference to the secret store.
 func (b *builder) path(name string, v given) string {
+	if reference := input.Clean(v.text); reload.IsRemote(reference) {
+		if !slices.Contains(remoteSettings, name) {
+			b.problem(v.from, "%s cannot come from the secret store", name)
+		}
+		return reference
+	}
 	path, warning, err := input.Path(v.text, b.env)
 	if err != nil {
 		b.problem(v.from, "%s: %v", name, err)

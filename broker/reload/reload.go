@@ -1,6 +1,6 @@
 // Package reload keeps what is made of files in step with the files: certificates, key sets, secrets. The files are looked at when
 // their value is used, at most once per interval, so that nothing runs while it is not used. A content that does not parse, or a file
-// that is missing, leaves the previous value in service.
+// that is missing, leaves the previous value in service. A path may also be a reference to the secret store (see Remote).
 package reload
 
 import (
@@ -42,6 +42,8 @@ type Options struct {
 	Log   *slog.Logger
 	// Kind is one of the constants of this package.
 	Kind string
+	// Remote has the contents of paths that are references. It is nil without a secret store.
+	Remote Remote
 	// Failed and Loaded, when set, are called for each change that was not taken and each that was, the one of Open included. They may be
 	// called from any goroutine that calls Get, one at a time.
 	Failed func(kind string)
@@ -78,11 +80,13 @@ type Source[T any] struct {
 type sight struct {
 	info os.FileInfo
 	err  string // why there is no info
+	// content is that of a reference, which has no info.
+	content string
 }
 
 func (s sight) same(o sight) bool {
 	if s.info == nil || o.info == nil {
-		return s.info == nil && o.info == nil && s.err == o.err
+		return s.info == nil && o.info == nil && s.err == o.err && s.content == o.content
 	}
 	return s.info.Size() == o.info.Size() && s.info.ModTime().Equal(o.info.ModTime()) && os.SameFile(s.info, o.info)
 }
@@ -96,12 +100,13 @@ func Open[T any](o Options, parse func(content [][]byte) (T, error), most int64,
 	}
 	s := &Source[T]{options: o, parse: parse, most: most, paths: paths, seen: make([]sight, len(paths))}
 	for i, path := range paths {
-		s.seen[i] = look(path)
+		s.seen[i] = s.look(path)
 	}
 	s.checked.Store(int64(o.Clock.Now()))
 	if err := s.load(); err != nil {
 		return nil, err
 	}
+	s.watchRemote()
 	return s, nil
 }
 
@@ -142,6 +147,7 @@ func (s *Source[T]) lookAgain() {
 	defer s.mu.Unlock()
 	if now := s.options.Clock.Now(); now >= s.free {
 		s.free = now.Add(s.options.Again)
+		s.hurryRemote()
 		s.check()
 	}
 }
@@ -153,7 +159,7 @@ func (s *Source[T]) check() {
 	changed := false
 	for i, path := range s.paths {
 		// The look comes before the read: a change in between is seen the next time.
-		now := look(path)
+		now := s.look(path)
 		changed = changed || !now.same(s.seen[i])
 		s.seen[i] = now
 	}
@@ -177,7 +183,7 @@ func (s *Source[T]) load() error {
 	content := make([][]byte, len(s.paths))
 	for i, path := range s.paths {
 		var err error
-		if content[i], err = read(path, s.most, s.options.Kind); err != nil {
+		if content[i], err = s.read(path); err != nil {
 			s.unread = err.Error()
 			return err
 		}
@@ -198,7 +204,11 @@ func report(f func(string), kind string) {
 	}
 }
 
-func look(path string) sight {
+func (s *Source[T]) look(path string) sight {
+	if IsRemote(path) && s.options.Remote != nil {
+		content, _ := s.options.Remote.Content(path)
+		return sight{content: content}
+	}
 	info, err := os.Stat(path)
 	if err != nil {
 		return sight{err: err.Error()}
@@ -206,8 +216,15 @@ func look(path string) sight {
 	return sight{info: info}
 }
 
-// read returns the content of a file of at most that many bytes. Something that is not a file is not opened: a pipe would block.
-func read(path string, most int64, kind string) ([]byte, error) {
+func (s *Source[T]) read(path string) ([]byte, error) {
+	if IsRemote(path) {
+		return s.readRemote(path)
+	}
+	return ReadFile(path, s.most, s.options.Kind)
+}
+
+// ReadFile returns the content of a file of at most that many bytes. Something that is not a file is not opened: a pipe would block.
+func ReadFile(path string, most int64, kind string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err

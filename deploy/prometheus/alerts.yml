@@ -196,12 +196,29 @@ groups:
           description: The previous content stays in service until the file is mended. The log says what is wrong; a restart would fail.
 
       - alert: FitzCertificateEnds
-        expr: fitz_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400 and fitz_tls_certificate_expiry_timestamp_seconds > 0
+        expr: >-
+          fitz_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400 and fitz_tls_certificate_expiry_timestamp_seconds > 0
+          unless fitz_vault_certificate_lifetime_seconds
         for: 1h
         labels: {severity: page}
         annotations:
           summary: "The certificate of {{ $labels.listener }} at {{ $labels.instance }} ends within a week"
           description: Clients refuse the listener afterwards. Replace the files; they are read again within ten seconds without a restart.
+
+      - alert: FitzVaultFails
+        expr: fitz_vault_failing > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot renew {{ $labels.source }}"
+          description: The secret store is unreachable, sealed or rejects the broker; the log says which. The last content stays in service, but a restart would wait.
+
+      - alert: FitzVaultCertificateEnds
+        expr: fitz_tls_certificate_expiry_timestamp_seconds - time() < fitz_vault_certificate_lifetime_seconds / 4
+        labels: {severity: page}
+        annotations:
+          summary: "The certificate of {{ $labels.listener }} at {{ $labels.instance }} is overdue for renewal"
+          description: The secret store should have replaced it halfway through its lifetime, and only a quarter is left. The log says why it has not.
 
       - alert: FitzTLSHandshakesFail
         expr: sum by (job, instance, reason) (rate(fitz_tls_handshake_failures_total{reason!="closed"}[10m])) > 0.5

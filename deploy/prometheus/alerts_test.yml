@@ -32,6 +32,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzDown"}', value: 1}
 
+  - name: a short-lived certificate from the secret store is silent until its renewal fails
+    interval: 1m
+    input_series:
+      - {series: 'fitz_tls_certificate_expiry_timestamp_seconds{job="brokers", instance="a", listener="tcp"}', values: 14400x200}
+      - {series: 'fitz_vault_certificate_lifetime_seconds{job="brokers", instance="a", listener="tcp"}', values: 14400x200}
+      - {series: 'fitz_vault_failing{job="brokers", instance="a", source="sign-in"}', values: 0x120 1x80}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 119m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 130m
+        exp_samples:
+          - {labels: '{alertname="FitzVaultFails"}', value: 1}
+      - expr: *firing
+        eval_time: 185m
+        exp_samples:
+          - {labels: '{alertname="FitzVaultFails"}', value: 1}
+          - {labels: '{alertname="FitzVaultCertificateEnds"}', value: 1}
+
   - name: one finding of corruption pages until the broker is restarted
     interval: 1m
     input_series:

@@ -254,7 +254,7 @@ tasks:
       - go test -v -count 1 -timeout 60m -run 'PowerCuts?During' ./broker/store -seeds 1000
       - go test -v -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
       - go test -count 1 -timeout 120m -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
-      - go test -count 1 -run '^TestAgentRecipe$' -v ./broker/cmd/fitzd -agent
+      - go test -count 1 -run '^(TestAgentRecipe$|TestRealVault)' -v ./broker/cmd/fitzd -agent
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
       - go test -v -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
       - go test -v -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -24,14 +25,15 @@ var machineLimits = []string{
 }
 
 // Digest returns the digests of the settings in which nodes must agree (CL-20). It compares what a
-// setting means, and not its spelling or its path, so it reads the files that the settings name.
+// setting means, and not its spelling or its path, so it reads the files that the settings name, and
+// their references in remote, which may be nil.
 //
 // private says that only the cluster's own nodes receive the result. Otherwise it has nothing that
 // derives from a secret, and needs nothing, because such a cluster has only anonymous listeners.
-func Digest(c *config.Config, private bool) Digests {
+func Digest(c *config.Config, private bool, remote reload.Remote) Digests {
 	d := Digests{}
 	if private {
-		d.addAuthentication(c)
+		d.addAuthentication(c, remote)
 	}
 	a := c.Auth
 	for name, value := range map[string]string{
@@ -57,10 +59,17 @@ func Digest(c *config.Config, private bool) Digests {
 	return d
 }
 
-func (d Digests) addAuthentication(c *config.Config) {
+func (d Digests) addAuthentication(c *config.Config, remote reload.Remote) {
+	content := func(value, path string) string {
+		if !reload.IsRemote(path) || remote == nil {
+			return fileContent(value, path)
+		}
+		text, _ := remote.Content(path)
+		return strings.TrimRight(text, "\r\n")
+	}
 	a, keySets := c.Auth, map[string]string{}
 	for issuer, place := range a.JWKS {
-		if u, err := url.Parse(place); err != nil || u.Host == "" {
+		if u, err := url.Parse(place); err != nil || u.Host == "" || reload.IsRemote(place) {
 			place = content("", place)
 		}
 		keySets[issuer] = place
@@ -87,9 +96,9 @@ func (d Digests) addAuthentication(c *config.Config) {
 	}
 }
 
-// content returns the text of a file without its last line breaks, or else value. An unreadable file
+// fileContent returns the text of a file without its last line breaks, or else value. An unreadable file
 // differs from every readable one.
-func content(value, file string) string {
+func fileContent(value, file string) string {
 	if file == "" {
 		return value
 	}

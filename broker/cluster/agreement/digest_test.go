@@ -40,6 +40,24 @@ func writeFile(t *testing.T, text string) string {
 	return path
 }
 
+// contents is a secret store whose contents never change.
+type contents map[string]string
+
+func (c contents) Content(reference string) (string, bool) { return c[reference], true }
+func (contents) Watch(string, func())                      {}
+func (contents) Hurry(string)                              {}
+
+func TestReferenceIsComparedByItsContent(t *testing.T) {
+	const reference = "vault://kv/fitz#admin"
+	remote, direct := load(t), load(t)
+	remote.AdminTokenFile, direct.AdminToken = reference, "token"
+	for content, same := range map[string]bool{"token\n": true, "other": false} {
+		if maps.Equal(Digest(remote, true, contents{reference: content}), Digest(direct, true, nil)) != same {
+			t.Errorf("%q: want the same digests: %t", content, same)
+		}
+	}
+}
+
 func TestDigestsCompareMeanings(t *testing.T) {
 	const retention, hmac = "--stream-retention", "FITZ_JWT_HMAC_SECRET="
 	for _, test := range []struct {
@@ -61,7 +79,7 @@ func TestDigestsCompareMeanings(t *testing.T) {
 		{[]string{"FITZ_ADMIN_TOKEN=" + secret}, nil, "authentication/admin_token"},
 		{[]string{"--admin-tokens-file", writeFile(t, "ann admin all "+secret)}, nil, "authentication/admin_tokens_file"},
 	} {
-		a, b := Digest(load(t, test.a...), true), Digest(load(t, test.b...), true)
+		a, b := Digest(load(t, test.a...), true, nil), Digest(load(t, test.b...), true, nil)
 		var keys []string
 		for _, d := range mostCommon(map[string]Digests{"a": a, "b": b}).differences("b", b) {
 			keys = append(keys, d.Group+"/"+d.Setting)
@@ -74,11 +92,11 @@ func TestDigestsCompareMeanings(t *testing.T) {
 
 func TestDigestsConfirmNoSecret(t *testing.T) {
 	c := load(t, "FITZ_JWT_HMAC_SECRET="+secret, "FITZ_ADMIN_TOKEN="+secret)
-	if open, without := Digest(c, false), Digest(load(t), false); !maps.Equal(open, without) {
+	if open, without := Digest(c, false, nil), Digest(load(t), false, nil); !maps.Equal(open, without) {
 		t.Errorf("without TLS a secret changes the digests: %v", open)
 	}
 	for _, key := range []string{"authentication/hmac_secret", "authentication/admin_token"} {
-		if digest := Digest(c, true)[key]; len(digest) != 4 {
+		if digest := Digest(c, true, nil)[key]; len(digest) != 4 {
 			t.Errorf("%s has the digest %q, want 16 bits", key, digest)
 		}
 	}
@@ -86,7 +104,7 @@ func TestDigestsConfirmNoSecret(t *testing.T) {
 
 // Another digest for the same rules would pause retention during an upgrade.
 func TestRetentionDigestIsPinned(t *testing.T) {
-	if got := Digest(load(t, "--stream-retention", "stream://a/**=age=1h bytes=5"), false)[retentionKey]; got != "cfddfaf84ae69eec" {
+	if got := Digest(load(t, "--stream-retention", "stream://a/**=age=1h bytes=5"), false, nil)[retentionKey]; got != "cfddfaf84ae69eec" {
 		t.Errorf("the digest is %s", got)
 	}
 }

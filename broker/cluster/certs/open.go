@@ -17,12 +17,13 @@ import (
 // fileMax limits the size of each PEM file, in bytes.
 const fileMax = 1 << 20
 
-// Options name a node and its files. Log may be nil.
+// Options name a node and its files. Log and Remote may be nil.
 type Options struct {
-	Node  string
-	Files config.ClusterTLS
-	Clock clock.Clock
-	Log   *slog.Logger
+	Node   string
+	Files  config.ClusterTLS
+	Clock  clock.Clock
+	Log    *slog.Logger
+	Remote reload.Remote
 }
 
 // Source is a node's TLS configuration, which follows its files. It is safe for concurrent use.
@@ -32,6 +33,7 @@ type Source struct{ files *reload.Source[*tls.Config] }
 // the same checks is logged, and the previous content stays in use.
 func Open(o Options) (*Source, error) {
 	reloading := reload.Options{Clock: o.Clock, Every: settings.FileCheckMs * time.Millisecond, Log: o.Log, Kind: reload.KindCertificate}
+	reloading.Remote = o.Remote
 	files, err := reload.Open(reloading, o.parse, fileMax, o.Files.CAFile, o.Files.CertFile, o.Files.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS between nodes: %w", err)

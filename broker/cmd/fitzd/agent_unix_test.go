@@ -20,12 +20,13 @@ import (
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
-var realAgent = flag.Bool("agent", false, "run TestAgentRecipe, which installs Vault from conda-forge")
+var realAgent = flag.Bool("agent", false, "run TestAgentRecipe and TestRealVault*, which install Vault from conda-forge")
 
 // vault is a development server on loopback, with its command line.
 type vault struct {
 	*testing.T
 	program, address, home string
+	unsealKey              string
 }
 
 func startVault(t *testing.T) *vault {
@@ -36,7 +37,7 @@ func startVault(t *testing.T) *vault {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &vault{t, filepath.Join(prefix, "bin", "vault"), free.Addr().String(), t.TempDir()}
+	v := &vault{T: t, program: filepath.Join(prefix, "bin", "vault"), address: free.Addr().String(), home: t.TempDir()}
 	free.Close()
 	server := v.command("server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address="+v.address)
 	stdout, err := server.StdoutPipe()
@@ -48,6 +49,9 @@ func startVault(t *testing.T) *vault {
 	}
 	t.Cleanup(func() { _ = server.Wait() }) // the test's context has killed it
 	for lines := bufio.NewScanner(stdout); lines.Scan(); {
+		if key, found := strings.CutPrefix(lines.Text(), "Unseal Key: "); found {
+			v.unsealKey = key
+		}
 		if strings.HasPrefix(lines.Text(), "Root Token:") {
 			go io.Copy(io.Discard, stdout)
 			return v

@@ -19,11 +19,22 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/vault"
 )
 
 // startNode starts a cluster node. It reads the certificates first, so that a wrong one leaves the directory alone.
-func startNode(ctx context.Context, c *config.Config, dir disk.Options, options []broker.Option) (server, error) {
-	links, err := nodeTLS(c, dir.Log)
+func startNode(ctx context.Context, c *config.Config, dir disk.Options, options []broker.Option) (_ server, err error) {
+	secrets, err := openVault(ctx, c, dir.Log, vault.Open)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			secrets.Close()
+		}
+	}()
+	options = append(options, broker.WithVault(secrets))
+	links, err := nodeTLS(c, dir.Log, secrets)
 	if err != nil {
 		return nil, err
 	}
@@ -38,12 +49,27 @@ func startNode(ctx context.Context, c *config.Config, dir disk.Options, options 
 	return node, nil
 }
 
+// openVault opens the secret store that the links between nodes share with the broker. It returns nil
+// if no setting refers to one.
+func openVault(
+	ctx context.Context, c *config.Config, log *slog.Logger, open func(context.Context, vault.Options) (*vault.Store, error),
+) (*vault.Store, error) {
+	if c.Vault == nil {
+		return nil, nil
+	}
+	return open(ctx, vault.Options{Config: *c.Vault, Limits: c.Limits, Clock: clock.System(), Log: log})
+}
+
 // nodeTLS opens the certificates for the links between nodes. The function is nil if there are none.
-func nodeTLS(c *config.Config, log *slog.Logger) (func() *tls.Config, error) {
+func nodeTLS(c *config.Config, log *slog.Logger, secrets *vault.Store) (func() *tls.Config, error) {
 	if c.Cluster == nil || c.Cluster.TLS == nil {
 		return nil, nil
 	}
-	source, err := certs.Open(certs.Options{Node: c.Cluster.Node, Files: *c.Cluster.TLS, Clock: clock.System(), Log: log})
+	options := certs.Options{Node: c.Cluster.Node, Files: *c.Cluster.TLS, Clock: clock.System(), Log: log}
+	if secrets != nil {
+		options.Remote = secrets
+	}
+	source, err := certs.Open(options)
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/envnames"
 	"github.com/fitzwire/fitz/internal/poison"
@@ -143,10 +144,15 @@ func Signals() []os.Signal {
 	return all
 }
 
-// check looks at the files that the configuration names.
+// check looks at the files and references that the configuration names.
 func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) int {
-	_, linksErr := nodeTLS(c, log)
-	if err := errors.Join(linksErr, broker.Check(c, append([]broker.Option{broker.WithLog(log)}, p.Options...)...)); err != nil {
+	secrets, err := openVault(context.Background(), c, log, vault.ReadOnce)
+	if err == nil {
+		_, linksErr := nodeTLS(c, log, secrets)
+		options := append([]broker.Option{broker.WithLog(log), broker.WithVault(secrets)}, p.Options...)
+		err = errors.Join(linksErr, broker.Check(c, options...))
+	}
+	if err != nil {
 		p.Complain(stderr, err)
 		return ExitConfig
 	}
@@ -220,8 +226,8 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	return ExitDone
 }
 
-// start starts the broker. A signal cancels its wait for an address or an issuer, and is returned
-// in case the start completes anyway.
+// start starts the broker. A signal cancels its wait for the secret store, an address or an issuer,
+// and is returned in case the start completes anyway.
 func start(signals <-chan os.Signal, open func(context.Context) (server, error)) (server, os.Signal, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	received := make(chan os.Signal, 1)

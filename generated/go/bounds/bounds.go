@@ -844,6 +844,18 @@ const (
 	PrincipalsMax = 10000
 	// PrincipalsFileBytesMax: bytes, per principals file. Beyond it: the file is rejected.
 	PrincipalsFileBytesMax = 4194304
+	// VaultResponseBytesMax: bytes, per response of the secret store. An operator may change it. Beyond it: the response is
+	// rejected, and the previous content stays in service.
+	VaultResponseBytesMax = 1048576
+	// VaultIssuersMax: issuers, per PKI mount of the secret store. Beyond it: the list is rejected, and the previous trust
+	// anchors stay in service.
+	VaultIssuersMax = 64
+	// VaultRequestMs: ms, per request to the secret store. An operator may change it. Beyond it: the request is cancelled
+	// and retried with exponential backoff.
+	VaultRequestMs = 10000
+	// VaultRefreshMs: ms, per source in the secret store. An operator may change it. Beyond it: the secret or trust anchor
+	// is read again.
+	VaultRefreshMs = 60000
 	// QueueMetricsSeriesMax: queues with series of their own, per scrape of the metrics. An operator may change it. Beyond
 	// it: further queues count only in the totals.
 	QueueMetricsSeriesMax = 1000
@@ -1257,6 +1269,10 @@ var All = []Bound{
 	{Name: "cluster_token_block", Default: ClusterTokenBlock, Unit: "fencing tokens", Scope: "reservation in the log", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next block is reserved", Because: "Fencing tokens must grow over failovers without a write for each grant."},
 	{Name: "principals_max", Default: PrincipalsMax, Unit: "rows", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "The table is kept in memory."},
 	{Name: "principals_file_bytes_max", Default: PrincipalsFileBytesMax, Unit: "bytes", Scope: "principals file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected", Because: "A wrong path must not fill the broker's memory."},
+	{Name: "vault_response_bytes_max", Default: VaultResponseBytesMax, Least: 1024, Unit: "bytes", Scope: "response of the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the response is rejected, and the previous content stays in service", Because: "A wrong address or path must not fill the broker's memory."},
+	{Name: "vault_issuers_max", Default: VaultIssuersMax, Unit: "issuers", Scope: "PKI mount of the secret store", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the list is rejected, and the previous trust anchors stay in service", Because: "Each costs a request in every round."},
+	{Name: "vault_request_ms", Default: VaultRequestMs, Least: 100, Unit: "ms", Scope: "request to the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request is cancelled and retried with exponential backoff", Because: "A store that hangs must not stop the renewals."},
+	{Name: "vault_refresh_ms", Default: VaultRefreshMs, Least: 1000, Unit: "ms", Scope: "source in the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the secret or trust anchor is read again", Because: "The store does not announce changes."},
 	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "queues with series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each family exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},

@@ -191,6 +191,9 @@ type Limits struct {
 	ClusterDiskWriteMs             int64 // ms
 	ClusterDrainCallsMs            int64 // ms before GOAWAY
 	ClusterClockSkewMs             int64 // ms between a node's wall clock and the majority's
+	VaultResponseBytesMax          int64 // bytes
+	VaultRequestMs                 int64 // ms
+	VaultRefreshMs                 int64 // ms
 	QueueMetricsSeriesMax          int64 // queues with series of their own
 	StreamConsumerMetricsSeriesMax int64 // consumers with a series of their own
 }
@@ -380,6 +383,9 @@ func Default() Limits {
 		ClusterDiskWriteMs:             ClusterDiskWriteMs,
 		ClusterDrainCallsMs:            ClusterDrainCallsMs,
 		ClusterClockSkewMs:             ClusterClockSkewMs,
+		VaultResponseBytesMax:          VaultResponseBytesMax,
+		VaultRequestMs:                 VaultRequestMs,
+		VaultRefreshMs:                 VaultRefreshMs,
 		QueueMetricsSeriesMax:          QueueMetricsSeriesMax,
 		StreamConsumerMetricsSeriesMax: StreamConsumerMetricsSeriesMax,
 	}
@@ -784,6 +790,12 @@ func (l *Limits) field(name string) *int64 {
 		return &l.ClusterDrainCallsMs
 	case "cluster_clock_skew_ms":
 		return &l.ClusterClockSkewMs
+	case "vault_response_bytes_max":
+		return &l.VaultResponseBytesMax
+	case "vault_request_ms":
+		return &l.VaultRequestMs
+	case "vault_refresh_ms":
+		return &l.VaultRefreshMs
 	case "queue_metrics_series_max":
 		return &l.QueueMetricsSeriesMax
 	case "stream_consumer_metrics_series_max":

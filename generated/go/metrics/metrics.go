@@ -870,6 +870,26 @@ func NewTls(reg prometheus.Registerer) *Tls {
 	}
 }
 
+// Vault are the collectors of the group vault.
+type Vault struct {
+	// Failing is fitz_vault_failing: 1 while a source in the secret store, or the sign-in, cannot be renewed; labels:
+	// source.
+	Failing *prometheus.GaugeVec
+	// CertificateLifetimeSeconds is fitz_vault_certificate_lifetime_seconds: lifetime of the last certificate that the
+	// secret store signed for a listener; labels: listener.
+	CertificateLifetimeSeconds *prometheus.GaugeVec
+}
+
+// NewVault makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one
+// of them is registered already.
+func NewVault(reg prometheus.Registerer) *Vault {
+	factory := promauto.With(reg)
+	return &Vault{
+		Failing:                    factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_vault_failing", Help: "1 while a source in the secret store, or the sign-in, cannot be renewed."}, []string{"source"}),
+		CertificateLifetimeSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_vault_certificate_lifetime_seconds", Help: "Lifetime of the last certificate that the secret store signed for a listener."}, []string{"listener"}),
+	}
+}
+
 // Cluster are the collectors of the group cluster.
 type Cluster struct {
 	// IsLeader is fitz_cluster_is_leader: 1 while this node leads the cluster.

@@ -572,6 +572,57 @@ var (
 		Env:  "FITZ_CLUSTER_TLS_KEY",
 		Doc:  "Private key of this node's certificate as PEM.",
 	}
+	SettingVaultAddress = Setting{
+		Name: "vault_address",
+		Type: "text",
+		Flag: "vault-address",
+		Env:  "FITZ_VAULT_ADDRESS",
+		Doc:  "URL of OpenBao or Vault. Settings that name a file of certificates, keys or secrets then also take a vault:// reference.",
+	}
+	SettingVaultCa = Setting{
+		Name: "vault_ca",
+		Type: "path",
+		Flag: "vault-ca",
+		Env:  "FITZ_VAULT_CA",
+		Doc:  "CA certificates in PEM for verifying the secret store. Without it, those of the OS.",
+	}
+	SettingVaultNamespace = Setting{
+		Name: "vault_namespace",
+		Type: "text",
+		Flag: "vault-namespace",
+		Env:  "FITZ_VAULT_NAMESPACE",
+		Doc:  "Namespace in the secret store.",
+	}
+	SettingVaultAuth = Setting{
+		Name:    "vault_auth",
+		Type:    "enum",
+		Default: "token",
+		Flag:    "vault-auth",
+		Env:     "FITZ_VAULT_AUTH",
+		Doc:     "How the broker signs in to the secret store.",
+		Values:  []string{"token", "approle", "kubernetes"},
+	}
+	SettingVaultAuthMount = Setting{
+		Name: "vault_auth_mount",
+		Type: "text",
+		Flag: "vault-auth-mount",
+		Env:  "FITZ_VAULT_AUTH_MOUNT",
+		Doc:  "Path of the auth method below auth/. Without it, approle or kubernetes.",
+	}
+	SettingVaultRole = Setting{
+		Name: "vault_role",
+		Type: "text",
+		Flag: "vault-role",
+		Env:  "FITZ_VAULT_ROLE",
+		Doc:  "AppRole's role ID, or the name of the Kubernetes role.",
+	}
+	SettingVaultCredentialFile = Setting{
+		Name: "vault_credential_file",
+		Type: "path",
+		Flag: "vault-credential-file",
+		Env:  "FITZ_VAULT_CREDENTIAL_FILE",
+		Doc:  "File that holds the store's token, AppRole's secret ID or the service account's JWT, which is by default the pod's. It is read at each use.",
+	}
 	SettingLogLevel = Setting{
 		Name:    "log_level",
 		Type:    "enum",
@@ -648,6 +699,13 @@ var All = []Setting{
 	SettingClusterTlsCa,
 	SettingClusterTlsCert,
 	SettingClusterTlsKey,
+	SettingVaultAddress,
+	SettingVaultCa,
+	SettingVaultNamespace,
+	SettingVaultAuth,
+	SettingVaultAuthMount,
+	SettingVaultRole,
+	SettingVaultCredentialFile,
 	SettingLogLevel,
 	SettingLogFormat,
 	SettingLimits,

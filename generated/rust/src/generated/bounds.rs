@@ -1073,6 +1073,18 @@ pub const PRINCIPALS_MAX: u64 = 10000;
 /// Bytes, per principals file.
 pub const PRINCIPALS_FILE_BYTES_MAX: u64 = 4194304;
 
+/// Bytes, per response of the secret store.
+pub const VAULT_RESPONSE_BYTES_MAX: u64 = 1048576;
+
+/// Issuers, per PKI mount of the secret store.
+pub const VAULT_ISSUERS_MAX: u64 = 64;
+
+/// Ms, per request to the secret store.
+pub const VAULT_REQUEST_MS: u64 = 10000;
+
+/// Ms, per source in the secret store.
+pub const VAULT_REFRESH_MS: u64 = 60000;
+
 /// Queues with series of their own, per scrape of the metrics.
 pub const QUEUE_METRICS_SERIES_MAX: u64 = 1000;
 

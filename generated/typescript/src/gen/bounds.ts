@@ -1074,6 +1074,18 @@ export const principalsMax = 10000;
 /** Bytes, per principals file. */
 export const principalsFileBytesMax = 4194304;
 
+/** Bytes, per response of the secret store. */
+export const vaultResponseBytesMax = 1048576;
+
+/** Issuers, per PKI mount of the secret store. */
+export const vaultIssuersMax = 64;
+
+/** Ms, per request to the secret store. */
+export const vaultRequestMs = 10000;
+
+/** Ms, per source in the secret store. */
+export const vaultRefreshMs = 60000;
+
 /** Queues with series of their own, per scrape of the metrics. */
 export const queueMetricsSeriesMax = 1000;
 

@@ -1083,6 +1083,18 @@ internal static class Bounds
     /// <summary>Bytes, per principals file.</summary>
     public const int PrincipalsFileBytesMax = 4194304;
 
+    /// <summary>Bytes, per response of the secret store.</summary>
+    public const int VaultResponseBytesMax = 1048576;
+
+    /// <summary>Issuers, per PKI mount of the secret store.</summary>
+    public const int VaultIssuersMax = 64;
+
+    /// <summary>Ms, per request to the secret store.</summary>
+    public const int VaultRequestMs = 10000;
+
+    /// <summary>Ms, per source in the secret store.</summary>
+    public const int VaultRefreshMs = 60000;
+
     /// <summary>Queues with series of their own, per scrape of the metrics.</summary>
     public const int QueueMetricsSeriesMax = 1000;
 

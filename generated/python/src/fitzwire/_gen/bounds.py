@@ -1078,6 +1078,18 @@ PRINCIPALS_MAX: Final = 10000
 PRINCIPALS_FILE_BYTES_MAX: Final = 4194304
 """Bytes, per principals file."""
 
+VAULT_RESPONSE_BYTES_MAX: Final = 1048576
+"""Bytes, per response of the secret store."""
+
+VAULT_ISSUERS_MAX: Final = 64
+"""Issuers, per PKI mount of the secret store."""
+
+VAULT_REQUEST_MS: Final = 10000
+"""Ms, per request to the secret store."""
+
+VAULT_REFRESH_MS: Final = 60000
+"""Ms, per source in the secret store."""
+
 QUEUE_METRICS_SERIES_MAX: Final = 1000
 """Queues with series of their own, per scrape of the metrics."""
 

@@ -1,0 +1,66 @@
+package reload
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fitzwire/fitz/internal/input"
+)
+
+// RemoteScheme begins a reference to the secret store, which may stand in place of a file's path.
+const RemoteScheme = "vault://"
+
+// IsRemote reports whether path is a reference to the secret store.
+func IsRemote(path string) bool { return strings.HasPrefix(path, RemoteScheme) }
+
+// Remote holds the contents of references in memory. None of its methods waits for the network.
+type Remote interface {
+	// Content returns the current content of a reference.
+	Content(reference string) (content string, found bool)
+	// Watch has changed called after each change of the content, in another goroutine.
+	Watch(reference string, changed func())
+	// Hurry asks for the content to be fetched early. The Remote limits how often that happens.
+	Hurry(reference string)
+}
+
+// watchRemote makes the source load a reference's new content at once, even while nothing uses it.
+func (s *Source[T]) watchRemote() {
+	changed := func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.check()
+	}
+	for _, path := range s.paths {
+		if IsRemote(path) {
+			s.options.Remote.Watch(path, changed)
+			changed() // it may have changed since Open read it
+		}
+	}
+}
+
+// hurryRemote asks for the source's references early, because their content may be outdated.
+func (s *Source[T]) hurryRemote() {
+	for _, path := range s.paths {
+		if IsRemote(path) {
+			s.options.Remote.Hurry(path)
+		}
+	}
+}
+
+// readRemote returns the content of a reference, within the limit that a file would have.
+func (s *Source[T]) readRemote(reference string) ([]byte, error) {
+	var content string
+	found := false
+	if s.options.Remote != nil {
+		content, found = s.options.Remote.Content(reference)
+	}
+	switch kind := s.options.Kind; {
+	case !found:
+		return nil, fmt.Errorf("%s: no secret store is configured for it", reference)
+	case int64(len(content)) > s.most:
+		return nil, fmt.Errorf("%s: %w", reference, &input.TooLargeError{Limit: s.most})
+	case kind == KindCertificate, kind == KindClientCA:
+		return input.PEM([]byte(content)), nil
+	}
+	return []byte(content), nil
+}
