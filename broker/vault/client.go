@@ -106,7 +106,7 @@ func (c *client) do(ctx context.Context, r request) (*response, error) {
 	switch {
 	case errors.As(err, &tooLarge):
 		return nil, fmt.Errorf("the response is %w (vault_response_bytes_max)", err)
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(ctx.Err(), context.DeadlineExceeded): // a body that it cuts short may end without an error
 		return nil, fmt.Errorf("the store has not answered within %v (vault_request_ms)", timeout)
 	case errors.As(err, &inTransit):
 		return nil, fmt.Errorf("cannot reach the store at %s: %s", c.address.Host, r.quote(inTransit.Err.Error()))

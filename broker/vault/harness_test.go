@@ -45,7 +45,7 @@ func newHarness(t *testing.T, auth string, references ...string) *harness {
 	h.put(vaulttest.Object{"hmac": secretValue})
 	h.options = Options{
 		Limits: bounds.Default(), Clock: h.clock, Log: slog.New(slog.NewTextHandler(&h.log, nil)),
-		Config: Config{Address: h.server.URL, CAFile: h.server.CAFile, Auth: auth, Role: vaulttest.Role, CredentialFile: h.server.CredentialFile},
+		Config: Config{Address: h.server.PlainURL, Auth: auth, Role: vaulttest.Role, CredentialFile: h.server.CredentialFile},
 	}
 	for _, text := range references {
 		r, err := ParseReference(text)
@@ -60,6 +60,10 @@ func newHarness(t *testing.T, auth string, references ...string) *harness {
 		}
 	})
 	return h
+}
+
+func (h *harness) useTLS() {
+	h.options.Config.Address, h.options.Config.CAFile = h.server.URL, h.server.CAFile
 }
 
 func (h *harness) put(fields vaulttest.Object) {

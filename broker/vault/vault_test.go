@@ -47,7 +47,6 @@ func TestLastContentStaysInServiceWhileTheStoreFails(t *testing.T) {
 		"lacks the expected data":                   func(s *state) { s.Instead = answering(200, "{}") },
 		"answers 302":                               func(s *state) { s.Instead = redirecting(302, "") },
 		"redirects more than once":                  func(s *state) { s.Instead = redirecting(307, "") },
-		"is not protected":                          func(s *state) { s.Instead = redirecting(307, untouched(t)) },
 		"cannot reach the store":                    func(s *state) { s.Instead = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } },
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -99,13 +98,23 @@ func TestStandbyMayRedirectToTheActiveNode(t *testing.T) {
 	h := newHarness(t, AuthAppRole, secretReference)
 	standby := httptest.NewTLSServer(redirecting(307, h.server.URL))
 	defer standby.Close()
+	h.useTLS()
 	h.options.Config.Address = standby.URL + "/"
 	h.pass(0)
 	h.expectContent(secretReference, secretValue)
 }
 
+func TestRedirectCannotDropTLS(t *testing.T) {
+	h := newHarness(t, AuthToken, secretReference)
+	h.useTLS()
+	h.server.With(func(s *state) { s.Instead = redirecting(307, untouched(t)) })
+	h.pass(0)
+	h.expectFailure("is not protected")
+}
+
 func TestEnvironmentNeitherRedirectsNorSkipsVerification(t *testing.T) {
 	h := newHarness(t, AuthAppRole, secretReference)
+	h.useTLS()
 	other := untouched(t)
 	for _, prefix := range []string{"VAULT_", "BAO_"} {
 		for name, value := range map[string]string{

@@ -58,6 +58,8 @@ type Token struct{ Expires, Last time.Time }
 // Server is a running mock.
 type Server struct {
 	*httptest.Server
+	// PlainURL serves the same without TLS, which is much faster.
+	PlainURL string
 	// CAFile verifies the server itself, and CredentialFile contains Credential.
 	CAFile, CredentialFile string
 	// Roots verifies the certificates that it signs.
@@ -101,6 +103,9 @@ func Start(t testing.TB, now func() time.Time) *Server {
 	s.Config.ErrorLog = log.New(io.Discard, "", 0) // tests fail handshakes on purpose
 	s.StartTLS()
 	t.Cleanup(s.Close)
+	plain := httptest.NewServer(s)
+	t.Cleanup(plain.Close)
+	s.PlainURL = plain.URL
 	for file, text := range map[string]string{s.CAFile: encode(s.Certificate().Raw), s.CredentialFile: Credential} {
 		if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {
 			t.Fatal(err)
