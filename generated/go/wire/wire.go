@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x7e9f72e870fab5a3
+	SpecFingerprint uint64 = 0x109fc51836dcf677
 	HelloVersion           = 1
 )
 
