@@ -27,7 +27,8 @@ func (in *instance) status() adminapi.Status {
 		Storage:       in.store.Status(),
 		Tenants:       in.tenants(),
 		Sessions: adminapi.Sessions{
-			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), Preauth: uint64(in.acceptor.preauth.Len()), Paused: uint64(census.Paused)},
+			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), QUIC: uint64(census.QUIC),
+			Preauth: uint64(in.acceptor.preauth.Len()), Paused: uint64(census.Paused)},
 		Listeners: make([]adminapi.Listener, 0, len(in.doors)),
 	}
 	for _, d := range in.doors {

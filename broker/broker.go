@@ -39,7 +39,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 	}
 	in, err := newInstance(h, h.acceptor, h.doors, standalone{})
 	if err != nil {
-		closeDoors(h.doors)
+		h.closeSockets()
 		return nil, err
 	}
 	in.listen()
@@ -49,6 +49,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 	}
 	if err != nil {
 		in.abort() // a start that fails logs only its reason (ST-07)
+		h.endQUIC()
 		return nil, err
 	}
 	h.refreshKeys()
@@ -101,6 +102,7 @@ func (b *Broker) Close() {
 
 func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 	b.instance.shutdown(ctx, why)
+	b.host.endQUIC()
 	b.stopped.Do(func() { b.host.log.Info("stopped") })
 }
 

@@ -60,7 +60,7 @@ func OpenFront(ctx context.Context, c *config.Config, options ...Option) (*Front
 		return nil, err
 	}
 	if err := h.awaitDependencies(ctx, func(*door) {}); err != nil {
-		closeDoors(h.doors)
+		h.closeSockets()
 		return nil, err
 	}
 	h.observed.noteStart(h.clock.Wall())
@@ -156,7 +156,7 @@ func (f *Front) adminRefused(reason string) {
 // processMetrics are the prefixes of the metrics that count for the process, also while a lifetime runs.
 // A lifetime's writes include the wait for the other nodes, which says nothing about this node's disk.
 var processMetrics = []string{
-	"fitz_auth_", "fitz_reload_", "fitz_tls_", "fitz_start_time_", "fitz_log_", "fitz_ready",
+	"fitz_auth_", "fitz_reload_", "fitz_tls_", "fitz_quic_", "fitz_start_time_", "fitz_log_", "fitz_ready",
 	"fitz_storage_flush_seconds", "fitz_storage_writing_seconds",
 }
 
@@ -198,7 +198,7 @@ func (f *Front) sample() {
 func (f *Front) Close() {
 	a := f.host.acceptor
 	a.stop()
-	closeDoors(f.host.doors)
+	f.host.closeSockets()
 	closeServers(a.admins)
 	closeServers(a.servers)
 	a.accepting.Wait()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
@@ -26,6 +27,7 @@ type host struct {
 	// connections is connections_max, or less where the system allows fewer descriptors.
 	connections int
 	acceptor    *acceptor
+	quic        []transport.QUICListener
 }
 
 // newHost returns a host that has opened nothing.
@@ -46,13 +48,13 @@ func openHost(ctx context.Context, c *config.Config, options []Option) (*host, e
 		err = h.openKeys()
 	}
 	if err == nil {
+		h.acceptor = newAcceptor(h, h.setup, h.observed)
 		err = h.bind(ctx)
 	}
 	if err != nil {
-		closeDoors(h.doors)
+		h.closeSockets()
 		return nil, err
 	}
-	h.acceptor = newAcceptor(h, h.setup, h.observed)
 	return h, nil
 }
 
@@ -74,11 +76,17 @@ func closeDoors(doors []*door) {
 	}
 }
 
+// closeSockets closes every socket of the host, and the QUIC connections with them.
+func (h *host) closeSockets() {
+	closeDoors(h.doors)
+	h.endQUIC()
+}
+
 // bind opens all sockets whose address is up, before anything is served.
 func (h *host) bind(ctx context.Context) error {
 	var problems []error
 	for _, l := range h.config.Listeners {
-		sockets, err := h.listen(ctx, l)
+		sockets, err := h.openSockets(ctx, l, l)
 		if isNotUp(err) {
 			late := newLateListener(l)
 			h.doors = append(h.doors, &door{config: l, socket: late, late: late})

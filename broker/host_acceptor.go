@@ -75,7 +75,7 @@ func (a *acceptor) listen(d *door) *transport.Listener {
 		preauth.Grace = 0
 	}
 	listener := transport.Listen(d.socket, slots, preauth, a.acceptFailed(d.config.Name))
-	if !d.forwarded {
+	if !d.forwarded && d.config.Transport != config.TransportQUIC { // TLS is a part of QUIC
 		a.guard(listener, d.config)
 	}
 	return listener

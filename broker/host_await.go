@@ -52,7 +52,7 @@ func (h *host) bindLate(ctx context.Context, bound func(*door)) error {
 		if !d.waits() {
 			continue
 		}
-		sockets, err := h.listen(ctx, d.late.config)
+		sockets, err := h.openSockets(ctx, d.config, d.late.config)
 		if isNotUp(err) {
 			missing = errors.Join(missing, err)
 			continue

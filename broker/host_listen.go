@@ -31,15 +31,23 @@ func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
 		}
 		return []net.Listener{socket}, nil
 	}
+	return listenAt(ctx, l, openTCP)
+}
+
+// opener binds one address.
+type opener func(ctx context.Context, address string) (net.Listener, error)
+
+// listenAt is listen for a host and port.
+func listenAt(ctx context.Context, l config.Listener, open opener) ([]net.Listener, error) {
 	if l.Host != "localhost" {
-		socket, err := open(ctx, l.Host, l.Port)
+		socket, err := open(ctx, l.Address())
 		if err != nil {
 			return nil, bindError(l, err)
 		}
 		return []net.Listener{socket}, nil
 	}
 	for attempt := 1; ; attempt++ {
-		sockets, err := listenLoopback(ctx, l.Port)
+		sockets, err := listenLoopback(ctx, l.Port, open)
 		if err == nil {
 			return sockets, nil
 		}
@@ -50,11 +58,11 @@ func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
 }
 
 // listenLoopback opens a port at every loopback address. With port 0 the first address picks it.
-func listenLoopback(ctx context.Context, port uint16) ([]net.Listener, error) {
+func listenLoopback(ctx context.Context, port uint16, open opener) ([]net.Listener, error) {
 	var sockets []net.Listener
 	var missing error
 	for _, host := range loopbacks {
-		socket, err := open(ctx, host, port)
+		socket, err := open(ctx, net.JoinHostPort(host, strconv.Itoa(int(port))))
 		if isMissing(err) {
 			missing = err
 			continue
@@ -66,7 +74,7 @@ func listenLoopback(ctx context.Context, port uint16) ([]net.Listener, error) {
 			return nil, err
 		}
 		sockets = append(sockets, socket)
-		port = socket.Addr().(*net.TCPAddr).AddrPort().Port()
+		port = socket.Addr().(interface{ AddrPort() netip.AddrPort }).AddrPort().Port()
 	}
 	if len(sockets) == 0 {
 		return nil, missing
@@ -105,7 +113,10 @@ func (l *lateListener) Accept() (net.Conn, error) { return (*l.socket.Load()).Ac
 
 // SetDeadline lets admission interrupt Accept.
 func (l *lateListener) SetDeadline(t time.Time) error {
-	return (*l.socket.Load()).(*net.TCPListener).SetDeadline(t)
+	if tcp, ok := (*l.socket.Load()).(*net.TCPListener); ok {
+		return tcp.SetDeadline(t)
+	}
+	return nil // admission holds a QUIC stream until a slot is free
 }
 
 func (l *lateListener) Close() error {
@@ -124,9 +135,9 @@ func (l *lateListener) Addr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, l.config.Port))
 }
 
-func open(ctx context.Context, host string, port uint16) (net.Listener, error) {
+func openTCP(ctx context.Context, address string) (net.Listener, error) {
 	var config net.ListenConfig
-	return config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
+	return config.Listen(ctx, "tcp", address)
 }
 
 // bindError is one line that names what is in the way and how to change it.

@@ -166,7 +166,7 @@ func (in *instance) listen() {
 	}
 }
 
-// serveHTTP serves an admin or WebSocket door. A TCP door waits for start.
+// serveHTTP serves an admin or WebSocket door. A TCP or QUIC door waits for start.
 func (in *instance) serveHTTP(d *door) {
 	switch d.config.Transport {
 	case config.TransportAdmin:
@@ -188,8 +188,11 @@ func (in *instance) start() {
 	in.state.Store(adminapi.StatusStateReady)
 	close(in.becameReady)
 	for _, d := range in.doors {
-		if d.config.Transport == config.TransportTCP {
-			a.accepting.Go(func() { in.acceptTCP(d.socket, in.sessionDoor(d.config)) })
+		switch d.config.Transport {
+		case config.TransportTCP:
+			a.accepting.Go(func() { in.accept(d.socket, in.sessionDoor(d.config), transport.NewTCP) })
+		case config.TransportQUIC:
+			a.accepting.Go(func() { in.accept(d.socket, in.sessionDoor(d.config), transport.NewQUIC) })
 		}
 	}
 }

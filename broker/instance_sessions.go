@@ -26,14 +26,17 @@ func (in *instance) sessionDoor(l config.Listener) session.Door {
 	return door
 }
 
-func (in *instance) acceptTCP(listener net.Listener, door session.Door) {
+// accept makes a session of each TCP connection or QUIC stream, until the listener is closed.
+func (in *instance) accept(
+	listener net.Listener, door session.Door, newConn func(net.Conn, int, *transport.Inbound) transport.Conn,
+) {
 	for {
 		nc, err := listener.Accept()
 		if err != nil {
 			return // closed
 		}
 		accepted := nc.(*transport.Accepted)
-		conn := transport.NewTCP(accepted, int(in.config.Limits.FrameRecvMax), in.inbound)
+		conn := newConn(accepted, int(in.config.Limits.FrameRecvMax), in.inbound)
 		in.session(conn, accepted, door)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/transport"
 )
 
 // Option changes what a broker is made of. The defaults are those of fitzd.
@@ -28,6 +29,7 @@ type setup struct {
 	openDisk      func() (store.Engine, error)
 	storageFailed func(error)
 	listen        func(context.Context, config.Listener) ([]net.Listener, error)
+	listenQUIC    transport.ListenQUIC // of WithQUIC
 
 	givenDoors     []*door           // of WithListener
 	givenAddresses map[string]string // of WithAddress

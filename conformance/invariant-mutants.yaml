@@ -104,8 +104,8 @@
   fails_with: the second session has carried
   edits:
     - file: generated/go/fitz/transfer_link.go
-      find: "if l.users > 0 {\n\t\treturn never, false"
-      put: "if l.users > 0 || fault(\"control.session-is-permanent\") {\n\t\treturn never, false"
+      find: "if own.users > 0 {\n\t\treturn never, false"
+      put: "if own.users > 0 || fault(\"control.session-is-permanent\") {\n\t\treturn never, false"
 
 - id: topology.embedded-is-apart
   invariant: 8

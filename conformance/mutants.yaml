@@ -2664,8 +2664,8 @@
   killed_by: [TRANSFER-SDK-SESSION]
   edits:
   - file: generated/go/fitz/transfer_link.go
-    find: "if l.users > 0 {\n\t\treturn never, false"
-    put: "if l.users > 0 || fault(\"transfer.session-never-closes\") {\n\t\treturn never, false"
+    find: "if own.users > 0 {\n\t\treturn never, false"
+    put: "if own.users > 0 || fault(\"transfer.session-never-closes\") {\n\t\treturn never, false"
 
 - id: ticket.new-each-time
   side: broker

@@ -63,7 +63,7 @@ paths:
           listeners:
             - {name: tcp, transport: tcp, address: "127.0.0.1:4191", auth: anonymous, tls: false}
             - {name: admin, transport: admin, address: "127.0.0.1:4192", auth: anonymous, tls: false}
-          sessions: {tcp: 12, websocket: 3, preauth: 1, paused: 0}
+          sessions: {tcp: 12, websocket: 3, quic: 0, preauth: 1, paused: 0}
           leases: {held: 1200, waiters: 7, subscriptions: 40, snapshots: 1}
           families:
             - {family: 1, sessions: 14, held: 1200, waiters: 7, subscriptions: 40, charged_bytes: 260000}
@@ -720,7 +720,7 @@ types:
     doc: One open address.
     fields:
       - {name: name, type: string, doc: Name in the configuration.}
-      - {name: transport, type: string, values: [tcp, websocket, admin, unix], doc: Its transport.}
+      - {name: transport, type: string, values: [tcp, websocket, admin, unix, quic], doc: Its transport.}
       - {name: address, type: string, doc: Address that it is bound to.}
       - {name: auth, type: string, values: [anonymous, token, peer], doc: "Whether clients must present a token, or match a principal."}
       - {name: tls, type: bool, doc: Whether it uses TLS.}
@@ -729,6 +729,7 @@ types:
     fields:
       - {name: tcp, type: u64, doc: Sessions over TCP.}
       - {name: websocket, type: u64, doc: Sessions over WebSocket.}
+      - {name: quic, type: u64, doc: Sessions over QUIC.}
       - {name: preauth, type: u64, doc: Connections without a complete first record.}
       - {name: paused, type: u64, doc: Sessions that are not being read because their replies are backed up.}
   counts:

@@ -72,6 +72,42 @@ bounds:
     {default: 5000, unit: "ms from the close", scope: "connection whose peer has not closed", chosen_by: peer, reaction: close,
      beyond: "connection reset, until then it counts for connections_max",
      because: "the kernel would otherwise keep unread data for minutes"}
+  quic_handshakes_max:
+    {default: 1024, unit: "handshakes in progress, each of which also counts for connections_max", scope: "QUIC listener", chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "the new connection is refused",
+     because: "A handshake takes memory and CPU before its peer is known."}
+  quic_streams_max:
+    {default: 32, unit: "open streams, each of which counts for connections_max", scope: "QUIC connection", chosen_by: peer, reaction: defer,
+     beyond: "the client gets no credit for another stream",
+     because: "A client needs its main session, one for each transfer, and room for those that are closing."}
+  quic_backlog_max:
+    {default: 1024, unit: "streams that wait to become sessions", scope: "QUIC listener", chosen_by: peer, reaction: close,
+     beyond: "the new stream is reset",
+     because: "It stands for the listen backlog of TCP, and each of these streams may fill its window."}
+  quic_window_bytes:
+    {default: 262144, least: 65536, unit: "received bytes that the session has not read", scope: "QUIC stream", chosen_by: peer, operator_may_change: true, reaction: pause,
+     beyond: "the client's writes on that stream wait",
+     because: "It stands for the receive buffer of a TCP socket, and limits an upload to one window per round trip."}
+  quic_idle_ms:
+    {default: 60000, unit: "ms without a packet", scope: "QUIC connection", chosen_by: peer, reaction: close,
+     beyond: "the connection is lost, which does not prove that the peer has gone",
+     because: "No packet tells of a peer that was killed, and a session may have no heartbeats."}
+  quic_keep_alive_ms:
+    {default: 10000, unit: "ms without a packet", scope: "QUIC connection of an SDK", chosen_by: local, reaction: none,
+     beyond: "the client sends a keep-alive packet",
+     because: "It keeps a NAT's mapping, and tells the broker of a new address."}
+  sdk_quic_handshake_ms:
+    {default: 5000, unit: "ms without an answer", scope: "QUIC handshake of an SDK", chosen_by: local, reaction: close,
+     beyond: "conn.refused, which says that UDP may be blocked",
+     because: "A firewall drops UDP without an error."}
+  sdk_quic_transfer_streams_max:
+    {default: 16, unit: "sessions for transfers", scope: "SDK client over QUIC", chosen_by: local, reaction: none,
+     beyond: "transfers share the stream that has the fewest",
+     because: "Each counts for connections_max and quic_streams_max."}
+  sdk_quic_window_bytes:
+    {default: 1048576, unit: "received bytes that the session has not read", scope: "QUIC stream of an SDK", chosen_by: peer, reaction: pause,
+     beyond: "the broker's writes on that stream wait",
+     because: "It limits the client's memory, and a download to one window per round trip."}
   predecessor_wait_ms:
     {default: 1000, unit: "ms", scope: "start at a data directory that another process owns", chosen_by: local, reaction: refuse,
      beyond: "startup fails",
@@ -939,7 +975,7 @@ bounds:
      beyond: "—",
      because: "The broker makes tickets, and a client must be able to present one in CONNECT."}
   ticket_sessions_max:
-    {default: 4, unit: "sessions", scope: "ticket", chosen_by: peer, reaction: evict,
+    {default: 4, unit: "sessions", scope: "ticket of a session that is not on QUIC", chosen_by: peer, reaction: evict,
      beyond: "the oldest is closed with `ticket reused`",
      because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."}
   sdk_attachments_max:

@@ -13,6 +13,7 @@ settings:
   addresses_file:     {type: path, flag: addresses-file, env: FITZ_ADDRESSES_FILE, doc: "File that receives the bound addresses as JSON once all listeners accept."}
   unix:               {type: path, flag: unix, env: FITZ_UNIX, doc: "Unix socket to listen on, with the framing of TCP and without TLS."}
   unix_mode:          {type: text, default: "0600", flag: unix-mode, env: FITZ_UNIX_MODE, doc: "File mode of Unix sockets, in octal. A client needs write permission to connect."}
+  quic:               {type: text, flag: quic, env: FITZ_QUIC, doc: "HOST:PORT at which to accept QUIC over UDP, such as :4191. It needs tls_cert and tls_key."}
   exit_with_stdin:    {type: bool, default: false, flag: exit-with-stdin, env: FITZ_EXIT_WITH_STDIN, doc: "Shut down when standard input closes, so that a child broker exits with its parent."}
   auth:               {type: enum, values: [anonymous, token, peer], default: anonymous, flag: auth, env: FITZ_AUTH, doc: "Default authentication of the listeners: anonymous, token to require a JWT, or peer to require a row in the principals file."}
   principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a family and permissions by uid, gid, client key, or JWT issuer and subject. Reloaded when it changes."}

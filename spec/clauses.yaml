@@ -61,6 +61,7 @@ clauses:
   T-49: {proof: [{scenario: attachment/ATTACHMENT-SDK-STORED}]}
   T-53: {proof: [{scenario: attachment/TRANSFER-SDK-TICKET}, {test: broker/internal/e2e TestSecondSessionEndsWithAMainSessionThatTheBrokerStillHas}]}
   T-54: {proof: [{scenario: attachment/TRANSFER-SDK-SLOTS}]}
+  T-55: {proof: [{test: broker/transport/quic TestEachTransferHasItsOwnStream}]}
   T-50: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker/internal/e2e TestTicketOfAPrincipalOutlastsItsJWTAndIsNotLogged}, {test: broker/internal/e2e TestTicketGivesTheAuthorityOfItsSession}]}
   T-51: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker/internal/e2e TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
   T-52: {proof: [{scenario: attachment/BLOCKS-TICKET}, {scenario: attachment/TRANSFER-SDK-DRAIN}, {test: broker/session TestTicketEndsWithItsSession}, {test: broker/session TestNewestSessionsKeepATicket}, {test: broker/session TestTransfersOutlastTheirMainSessionUntilItsGraceEnds}]}
@@ -152,6 +153,7 @@ clauses:
   CL-25: {proof: [{test: broker/cluster TestSlowFsyncsElectALeader}, {test: broker/cluster TestStallOfUnderASecondCausesNoFailover}, {test: broker/cluster TestElectionTimeoutIsASetting}, {test: broker/cluster TestWritesResumeWithinThreeSecondsOfALeadersDeath}]}
   CL-26: {proof: [{test: broker/cluster TestCatchUpIsSentOnce}, {test: broker/cluster TestCatchUpIsSentOnceAfterAMinuteOfCongestion}, {test: broker/cluster TestCatchUpIsSentOnceAcrossAHandover}, {test: broker/cluster/replica TestBacklogIsAppliedInSmallWrites}]}
   CL-27: {proof: [{test: broker/cluster TestClusterFormsAndRelaysWithSlowDNS}, {test: broker/cluster TestClusterReconnectsWithoutDNS}, {test: broker/cluster TestClusterRestartsWithoutDNS}, {test: broker/cluster TestNewAddressesReplaceTheStoredOnes}, {test: broker/cluster TestNodesThatSwapAddressesWaitForDNS}]}
+  CL-28: {proof: [{test: tools/internal/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToALeaderThatChecksIt}]}
   # commit.md
   X-01: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}, {test: broker/commit TestPowerCutLeavesEachCommitWholeOrAbsent}, {test: broker/commit TestFullDiskLetsACommitRemove}]}
   X-02: {proof: [{scenario: commit/COMMIT-PARTS}, {scenario: commit/COMMIT-DENIED}, {test: broker/commit TestAllOrNothing}]}
@@ -379,7 +381,7 @@ clauses:
   L-73: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: sdk-templates/go/fitz TestCloseReleasesEverything}, {scenario: client/CANCEL-AFTER-SEND}, {scenario: client/WIRE-LATE-GRANT}]}
   L-74: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: codegen/golang/wiretest TestVectors}, {scenario: lease/LEASE-NOTIFY}]}
   L-75: {proof: [{test: sdk-templates/go/package/tests TestSubscriptionEnds}, {scenario: client/FEED-OVERFLOW}, {scenario: client/FEED-DISCONNECT}, {scenario: client/FEED-MALFORMED}]}
-  L-80: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestCloseSessionInSlices}, {test: broker/internal/e2e TestSessionEndsWithEverything}, {scenario: lease/LEASE-CLOSE}, {scenario: session/L-80-GIVEN-UP}, {test: broker/session TestLeasesOutlastTheirConnection}, {test: broker/lease TestDisconnect}, {test: broker/internal/e2e TestLateCloseIsNoticed}, {test: broker/session TestLeasesOutlastABrokenConnection}]}
+  L-80: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestCloseSessionInSlices}, {test: broker/internal/e2e TestSessionEndsWithEverything}, {scenario: lease/LEASE-CLOSE}, {scenario: session/L-80-GIVEN-UP}, {test: broker/session TestLeasesOutlastTheirConnection}, {test: broker/lease TestDisconnect}, {test: broker/internal/e2e TestLateCloseIsNoticed}, {test: broker/session TestLeasesOutlastABrokenConnection}, {test: broker/transport/quic TestSilentLossKeepsLeasesAndACloseFreesThem}]}
   L-81: {proof: [{test: broker/lease TestUndeliverableImmediateGrant}, {test: broker/lease TestUndeliverableGrantToWaiters}, {test: broker/internal/e2e TestUndeliverableGrant}]}
   L-82: {proof: [{test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
   L-83: {proof: [{test: broker/session TestAnswersBudget}, {test: broker/internal/e2e TestOutboundLimitEndsEverything}, {scenario: subscription/SUB-SLOW}]}
@@ -727,6 +729,11 @@ clauses:
   W-12: {proof: [{test: broker/session TestSeveralRecordsInOneMessage}, {test: broker/session FuzzRecords}]}
   W-13: {proof: [{test: broker/session TestLargestReply}, {test: broker/lease TestListLargestItemsFitIntoReplies}]}
   W-14: {proof: [{test: sdk-templates/go/package/tests TestLargeMessages}, {scenario: client/WIRE-FRAME-MAX}]}
+  W-15: {proof: [{test: broker/transport/quic TestKeysAndTokensAreThoseOfTLS}, {test: broker/transport/quic TestNoSessionIsResumed}, {test: broker/transport/quic TestCertificateIsReloaded}, {test: conformance/cmd/fitz-conformance TestSuiteOverQUIC}]}
+  W-16: {proof: [{test: broker/transport/quic TestOnlyAnExplicitCloseProvesThatThePeerHasGone}, {test: broker/transport/quic TestSilentLossKeepsLeasesAndACloseFreesThem}, {test: broker/transport/quic TestShutdownTellsClientsAndFreesThePort}]}
+  W-17: {proof: [{test: broker/transport/quic TestHandshakesAreLimited}, {test: broker/transport/quic TestConnectionsAndStreamsCountAsConnections}, {test: broker/transport/quic TestStreamsAreLimited}, {test: broker/transport/quic TestConnectionWithoutAStreamIsClosed}, {test: broker/transport/quic TestStalledStreamsHoldUpNoOther}]}
+  W-18: {proof: [{test: tools/internal/e2e/quictest TestLeaseIsKeptWhileTheSourcePortChanges}]}
+  W-19: {proof: [{test: broker/transport/quic TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried}, {test: sdk-templates/go/fitz TestQUICAddresses}]}
   W-20: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestUpgradeAtAnyPath}]}
   W-21: {proof: [{test: broker/internal/e2e TestUpgrades}]}
   W-22: {proof: [{test: broker/session TestWebSocketViolations}]}

@@ -35,6 +35,8 @@ invariants:
     state: enforced
     checks:
       - test: broker/cluster TestStalledTransfersHoldUpNothingElse
+      - test: broker/transport/quic TestEachTransferHasItsOwnStream
+      - test: broker/transport/quic TestStalledStreamsHoldUpNoOther
   # A reply reports what the broker did. Read as an acknowledgement it would promise something about a third party.
   - number: 5
     name: reply_is_no_acknowledgement

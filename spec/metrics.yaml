@@ -220,6 +220,8 @@ metrics:
     - {name: fitz_tls_handshakes_total, type: counter, labels: [listener], doc: TLS handshakes that were completed.}
     - {name: fitz_tls_handshake_failures_total, type: counter, labels: [reason], doc: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}
     - {name: fitz_tls_certificate_expiry_timestamp_seconds, type: gauge, labels: [listener], doc: Unix time at which a listener's active certificate expires.}
+    - {name: fitz_quic_connections, type: gauge, labels: [listener], doc: "QUIC connections, handshakes included."}
+    - {name: fitz_quic_refusals_total, type: counter, labels: [bound], doc: "Refused QUIC connections and streams, by the limit reached."}
   cluster:
     - {name: fitz_cluster_is_leader, type: gauge, doc: "1 while this node leads the cluster."}
     - {name: fitz_cluster_has_leader, type: gauge, doc: "1 while this node knows a leader that serves."}

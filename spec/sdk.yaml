@@ -7,7 +7,7 @@ packages:
   rust: {package: fitzwire, import: fitzwire}
   dotnet: {package: Fitzwire.Client, namespace: Fitzwire}
 
-acronyms: [id, ttl, kv, rpc, url, utf8, sdk, tcp, http, json]        # cased as one word: OwnerID, ownerId, owner_id
+acronyms: [id, ttl, kv, rpc, url, utf8, sdk, tcp, quic, http, json]      # cased as one word: OwnerID, ownerId, owner_id
 
 environment:
   url: FITZ_URL

@@ -26,11 +26,12 @@ import (
 const (
 	TransportTCP       = "tcp"
 	TransportWebSocket = "websocket"
+	TransportQUIC      = "quic"
 	TransportAdmin     = "admin"
 )
 
 // kinds are the values of the key transport in the file.
-var kinds = []string{TransportTCP, KindUnix, TransportWebSocket, TransportAdmin}
+var kinds = []string{TransportTCP, KindUnix, TransportQUIC, TransportWebSocket, TransportAdmin}
 
 // AddressOff is the address that switches a default listener off.
 const AddressOff = "off"
@@ -388,6 +389,7 @@ func (b *builder) build() {
 		b.defaultListener(l, standard)
 	}
 	b.unixListener(standard)
+	b.quicListener(standard)
 	for _, l := range b.file.listeners {
 		b.fileListener(l, standard)
 	}
@@ -517,7 +519,7 @@ func (b *builder) fileListener(l fileListener, standard Listener) {
 	l.Auth.text = spelled(settings.SettingAuth.Values, l.Auth.text)
 	switch {
 	case !slices.Contains(kinds, l.Transport.text):
-		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, unix, websocket or admin", l.Transport.text)
+		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, unix, quic, websocket or admin", l.Transport.text)
 		return
 	case l.Address.text == "":
 		b.problem(where, "listener without an address")
@@ -606,10 +608,11 @@ func (b *builder) checkListeners() {
 			b.problem(l.From, "anonymous listener %s can be reached from other machines; use a loopback address or --%s",
 				l.Address(), settings.SettingInsecureAnonymous.Flag)
 		}
-		if other, twice := seen[l.Address()]; twice && (l.Port != 0 || l.Path != "") {
+		b.checkQUIC(l)
+		if other, twice := seen[l.socket()]; twice && (l.Port != 0 || l.Path != "") {
 			b.problem(l.From, "address %s is already used by listener %s (%s)", l.Address(), other.Name, other.From)
 		}
-		seen[l.Address()] = l
+		seen[l.socket()] = l
 	}
 	if clients == 0 && !b.embedded && len(b.problems) == 0 {
 		b.problem("", "all client listeners are off")

@@ -71,7 +71,8 @@ func printed(s settings.Setting, value string) string {
 func (c *Config) printListeners(out io.Writer) {
 	first := true
 	for _, l := range c.Listeners {
-		if l.Name == settings.SettingUnix.Name || slices.ContainsFunc(settings.Listeners, func(d settings.Listener) bool { return d.Name == l.Name }) {
+		if l.Name == settings.SettingUnix.Name || l.Name == settings.SettingQUIC.Name ||
+			slices.ContainsFunc(settings.Listeners, func(d settings.Listener) bool { return d.Name == l.Name }) {
 			continue
 		}
 		if first {

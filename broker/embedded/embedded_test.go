@@ -143,8 +143,8 @@ func TestConnectFailsAfterClose(t *testing.T) {
 func TestSDKLinksNoBrokerAndEmbeddedLinksNoRaft(t *testing.T) {
 	const module = "github.com/fitzwire/fitz/"
 	for pkg, forbidden := range map[string][]string{
-		"generated/go/fitz": {module + "broker", "pebble", "prometheus", "raft"},
-		"broker/embedded":   {module + "broker/cluster", "raft"},
+		"generated/go/fitz": {module + "broker", "pebble", "prometheus", "raft", "quic-go"},
+		"broker/embedded":   {module + "broker/cluster", "raft", "quic-go"},
 	} {
 		linked, err := exec.CommandContext(t.Context(), "go", "list", "-deps", module+pkg).CombinedOutput()
 		if err != nil || !bytes.Contains(linked, []byte(module+"generated/go/wire\n")) {

@@ -14,6 +14,7 @@ type instruments struct {
 	m         *metrics.Session
 	tcp       traffic
 	webSocket traffic
+	quic      traffic
 }
 
 // traffic is what is counted by transport.
@@ -36,7 +37,7 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 	of := func(transport string) traffic {
 		return traffic{m.Sessions.WithLabelValues(transport), m.ReceivedBytesTotal.WithLabelValues(transport), m.SentBytesTotal.WithLabelValues(transport)}
 	}
-	return &instruments{m: m, tcp: of(transport.TCP), webSocket: of(transport.WebSocket)}
+	return &instruments{m: m, tcp: of(transport.TCP), webSocket: of(transport.WebSocket), quic: of(transport.QUIC)}
 }
 
 // endings are the names of all reasons for which a session ends.
@@ -50,8 +51,11 @@ func endings() []string {
 
 // of returns what is counted for the transport of conn.
 func (i *instruments) of(conn transport.Conn) *traffic {
-	if conn.Transport() == transport.TCP {
+	switch conn.Transport() {
+	case transport.TCP:
 		return &i.tcp
+	case transport.QUIC:
+		return &i.quic
 	}
 	return &i.webSocket
 }
@@ -59,6 +63,7 @@ func (i *instruments) of(conn transport.Conn) *traffic {
 // Census is what the sessions of a hub are at one moment.
 type Census struct {
 	TCP, WebSocket int
+	QUIC           int
 	Paused         int   // from which nothing is read because their answers wait
 	OutboundBytes  int64 // in the queues of all
 	LargestBytes   int64 // in the largest queue
@@ -70,9 +75,12 @@ func (h *Hub) Census() Census {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, s := range h.sessions {
-		if s.conn.Transport() == transport.TCP {
+		switch s.conn.Transport() {
+		case transport.TCP:
 			c.TCP++
-		} else {
+		case transport.QUIC:
+			c.QUIC++
+		default:
 			c.WebSocket++
 		}
 		if s.paused.Load() {

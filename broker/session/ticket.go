@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -20,6 +21,14 @@ type ticket struct {
 	text     string
 	main     *Session
 	sessions []*Session // that presented it and have not ended, oldest first; guarded by the hub's lock
+}
+
+// sessionsMax returns how many sessions may present the ticket. Over QUIC each transfer has its own (T-55).
+func (t *ticket) sessionsMax() int {
+	if t.main.conn.Transport() == transport.QUIC {
+		return bounds.QUICStreamsMax
+	}
+	return bounds.TicketSessionsMax
 }
 
 // ticketKey is the hash by which the hub finds a ticket, so that the time of a look-up discloses
@@ -75,7 +84,7 @@ func (s *Session) redeem(text []byte, negotiates bool) bool {
 	var oldest *Session
 	if t != nil {
 		t.sessions = append(t.sessions, s)
-		if len(t.sessions) > bounds.TicketSessionsMax {
+		if len(t.sessions) > t.sessionsMax() {
 			oldest = t.sessions[0]
 			t.sessions = slices.Delete(t.sessions, 0, 1)
 		}

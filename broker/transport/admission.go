@@ -406,8 +406,8 @@ func (p *Preauth) tell() {
 
 // addressOf returns the address without port and zone. Connections without one share the zero address.
 func addressOf(remote net.Addr) netip.Addr {
-	if tcp, ok := remote.(*net.TCPAddr); ok {
-		return tcp.AddrPort().Addr().Unmap().WithZone("")
+	if ip, ok := remote.(interface{ AddrPort() netip.AddrPort }); ok { // TCP or UDP
+		return ip.AddrPort().Addr().Unmap().WithZone("")
 	}
 	return netip.Addr{}
 }

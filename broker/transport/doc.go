@@ -1,4 +1,4 @@
-// Package transport carries transport messages over TCP and WebSocket (wire.md sections 1 and 3). It knows frames, sockets,
+// Package transport carries transport messages over TCP, QUIC and WebSocket (wire.md sections 1 and 3). It knows frames, sockets,
 // buffers and admission; records, labels and everything above them belong to the session layer.
 //
 // A connection has one reader. It may be written to by one goroutine at a time, and interrupted from any.
@@ -18,6 +18,7 @@ import (
 const (
 	TCP       = "tcp"
 	WebSocket = "websocket"
+	QUIC      = "quic"
 )
 
 // ErrInterrupted is returned by a read or write that InterruptRead or InterruptWrite ended.
@@ -70,7 +71,7 @@ type Hooks interface {
 
 // Conn is one connection.
 type Conn interface {
-	// Transport is TCP or WebSocket.
+	// Transport is TCP, QUIC or WebSocket.
 	Transport() string
 	// RemoteAddr is the address of the peer.
 	RemoteAddr() net.Addr

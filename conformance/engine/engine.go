@@ -42,6 +42,7 @@ type Config struct {
 	Seed     uint64                       // of everything random; each case has a seed of its own made of it
 	Replay   string                       // beginning of the command line that replays one case
 	Bodies   int                          // bytes to which every body of a job, key or record is padded; 0: none is
+	QUIC     bool                         // clients reach their links over QUIC in place of TCP
 	Traces   bool                         // keep frames, events and steps of cases that pass too
 	Progress func(done, all int, c *Case) // after each case; calls do not overlap
 }

@@ -128,6 +128,9 @@ func (x *exec) doConnect(ctx context.Context, s *scenario.Step) error {
 		if l, err = x.makeLink("", proxy.Options{Name: through}); err != nil {
 			return err
 		}
+		if err := x.secure(l, ""); err != nil {
+			return err
+		}
 	}
 	if _, given := args["url"]; !given {
 		args["url"] = l.URL(x.cell.Transport)

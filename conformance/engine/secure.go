@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"errors"
@@ -73,22 +74,29 @@ func makeAuthorities(folder string) (*authorities, error) {
 	return a, nil
 }
 
-// secure puts TLS in front of a link.
+// secure puts TLS in front of a link, or QUIC in a run over QUIC. There a link without a kind of certificate has the
+// good one, and its address pins the key, so that a client needs no option.
 func (x *exec) secure(l *link, kind string) error {
-	if kind == "" {
+	if kind == "" && !x.engine.QUIC {
 		return nil
 	}
 	m, err := x.engine.material()
 	if err != nil {
 		return err
 	}
-	address, err := l.Secure(x.cell.Transport, m.secure.configs[kind])
-	if err != nil {
+	config := m.secure.configs[cmp.Or(kind, tlsGood)]
+	l.key = fmt.Sprintf("sha256:%x", sha256.Sum256(config.Certificates[0].Leaf.RawSubjectPublicKeyInfo))
+	if !x.engine.QUIC {
+		address, err := l.Secure(x.cell.Transport, config)
+		l.url = proxy.SecureURL(x.cell.Transport, address)
 		return err
 	}
-	l.url = proxy.SecureURL(x.cell.Transport, address)
-	l.key = fmt.Sprintf("sha256:%x", sha256.Sum256(m.secure.configs[kind].Certificates[0].Leaf.RawSubjectPublicKeyInfo))
-	return nil
+	address, err := l.ServeQUIC(config)
+	if kind == "" {
+		address = l.key + "@" + address
+	}
+	l.url = "quic://" + address
+	return err
 }
 
 // file is the value of a variable that names a file of the run. It is looked up when it is used, so that only those who use it make keys.

@@ -211,6 +211,9 @@ func (s *slot) getDriver(ctx context.Context, x *exec) error {
 	if sc.Time == scenario.Virtual {
 		needs = append(needs, "virtual")
 	}
+	if x.engine.QUIC {
+		needs = append(needs, "quic")
+	}
 	if x.cell.Auth == scenario.Token {
 		needs = append(needs, "token")
 	}

@@ -81,6 +81,12 @@ tasks:
       - for: [unix, embedded]
         cmd: GOGC=400 {{.CONFORMANCE}} --over {{.ITEM}} --quiet {{.CLI_ARGS}}
 
+  conformance:quic:
+    desc: Run the conformance suite over QUIC, with the Go and Rust SDKs; arguments after -- go to fitz-conformance run
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} --over quic --quiet {{.CLI_ARGS | default "--language go,rust"}}
+
   conformance:coverage:
     desc: Check that every rule and error code has an accepting and a rejecting case, or a stated reason
     cmds:

@@ -29,7 +29,7 @@ tasks:
         {{.PARTS}} check:platforms check:platforms:connectors test:programs test:race conformance:mutants sdk:one-edit
         conformance:ginkgo test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
         test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
-        'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
+        conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
         'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release
         test:tutorial test:celery test:adapters:full soak
 
@@ -257,6 +257,7 @@ tasks:
       - go test -count 1 -run '^TestAgentRecipe$' -v ./broker/cmd/fitzd -agent
       - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
       - go test -v -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
+      - go test -v -count 1 -run '^TestLeaseIsKeptWhile' ./tools/internal/e2e/quictest -roam-seconds 60
       - go test -v -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -v -count 1 -timeout 60m ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all

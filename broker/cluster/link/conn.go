@@ -122,6 +122,9 @@ func Open(ctx context.Context, nc net.Conn, config *tls.Config, hello Hello) (*C
 	} else if err == nil {
 		err = r.err()
 	}
+	if err == nil && hello.Client.overQUIC() && !r.Checked { // it would pass the stream to any listener of that name
+		err = &Rejection{"its release has no QUIC; upgrade it"}
+	}
 	if err != nil {
 		c.Close()
 		return nil, asRejection(err)

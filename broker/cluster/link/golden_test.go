@@ -68,6 +68,9 @@ func pinHandshakes(t *testing.T, f *golden.Frames) {
 			Transport: config.TransportTCP, Auth: config.AuthToken,
 		}))}, nil},
 		{"Relayed with a grace", Relayed, &Client{Listener: "tcp", DrainMs: 10_000}, nil},
+		{"Relayed from QUIC", Relayed, &Client{Listener: "quic", Key: "sha256:ab", Policy: &Policy{
+			Transport: config.TransportQUIC, Auth: config.AuthPeer, TLS: config.TLS13, ClientAuth: config.ClientAuthNone,
+		}}, nil},
 		{"rejected", Control, nil, &Rejection{"another cluster"}},
 		{"busy", Control, nil, errors.New("try again")},
 	} {

@@ -59,6 +59,9 @@ type Client struct {
 	Remote      netip.AddrPort         `json:"remote"` // zero on a Unix socket
 	Credentials *transport.Credentials `json:"credentials,omitempty"`
 	Policy      *Policy                `json:"policy,omitempty"` // of the listener; release 0.2.0 sends none
+	// Key is the hash of the client key that the follower has verified. Only QUIC has one, because any other TLS ends
+	// on the leader (CL-28).
+	Key string `json:"key,omitempty"`
 	// DrainMs is the grace that the client gets when the follower shuts down. Without it, the follower
 	// waits for drain_grace_ms.
 	DrainMs uint32 `json:"drain_ms,omitempty"`
@@ -66,14 +69,19 @@ type Client struct {
 
 // ClientOf describes a connection that a listener has accepted.
 func ClientOf(listener config.Listener, nc net.Conn) *Client {
-	c := &Client{Listener: listener.Name, Policy: new(PolicyOf(listener))}
-	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
-		c.Remote = tcp.AddrPort()
+	c := &Client{Listener: listener.Name, Policy: new(PolicyOf(listener)), Key: transport.ClientKey(nc)}
+	if ip, ok := nc.RemoteAddr().(interface{ AddrPort() netip.AddrPort }); ok { // TCP or UDP
+		c.Remote = ip.AddrPort()
 	}
 	if credentials, ok := transport.PeerCredentials(nc); ok {
 		c.Credentials = &credentials
 	}
 	return c
+}
+
+// overQUIC reports whether there is a client, and the follower has ended its TLS.
+func (c *Client) overQUIC() bool {
+	return c != nil && c.Policy != nil && c.Policy.Transport == config.TransportQUIC
 }
 
 // RemoteAddr returns the client's address.
@@ -97,7 +105,7 @@ func (h *Hello) check() error {
 		return errors.New("its hello has no valid name or id")
 	case (h.Kind == Relayed) != (h.Client != nil):
 		return errors.New("its hello has a client without a relay, or a relay without a client")
-	case !plain(h.Address) || !plain(h.Version) || h.Client != nil && !plain(h.Client.Listener):
+	case !plain(h.Address) || !plain(h.Version) || h.Client != nil && (!plain(h.Client.Listener) || !plain(h.Client.Key)):
 		return errors.New("its hello has a string that is too long or not printable")
 	}
 	return nil

@@ -24,12 +24,19 @@ func PolicyOf(l config.Listener) Policy {
 	if l.TLS != nil {
 		p.TLS, p.ClientAuth = l.TLS.MinVersion, l.TLS.ClientAuth
 	}
+	if l.Transport == config.TransportQUIC {
+		p.TLS = config.TLS13
+	}
 	return p
 }
 
 // Meets returns an error that names the first setting in which p admits a client that wanted does not.
 // Token and peer each admit clients that the other rejects. A value of a later release is never met.
 func (p Policy) Meets(wanted Policy) error {
+	clientAuths := []string{config.ClientAuthNone, config.ClientAuthOptional, config.ClientAuthRequired}
+	if wanted.Transport == config.TransportQUIC { // the follower checks the certificate, so it must not be weaker either
+		clientAuths = nil
+	}
 	for _, s := range []struct {
 		name, has, wanted string
 		order             []string // the weakest first
@@ -37,8 +44,7 @@ func (p Policy) Meets(wanted Policy) error {
 		{"transport", p.Transport, wanted.Transport, nil},
 		{"auth", p.Auth, wanted.Auth, []string{config.AuthAnonymous, p.Auth}},
 		{"tls", p.TLS, wanted.TLS, []string{tlsOff, config.TLS12, config.TLS13}},
-		{"client_auth", p.ClientAuth, wanted.ClientAuth,
-			[]string{config.ClientAuthNone, config.ClientAuthOptional, config.ClientAuthRequired}},
+		{"client_auth", p.ClientAuth, wanted.ClientAuth, clientAuths},
 	} {
 		rank := slices.Index(s.order, s.wanted)
 		if s.has != s.wanted && (rank < 0 || slices.Index(s.order, s.has) < rank) {

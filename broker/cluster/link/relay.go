@@ -232,6 +232,9 @@ func (r *Relay) PeerCredentials() (transport.Credentials, bool) {
 	return *r.client.Credentials, true
 }
 
+// ClientKey returns the key that the follower has verified, for transport.ClientKey.
+func (r *Relay) ClientKey() string { return r.client.Key }
+
 // RemoteAddr returns the client's address, not the follower's.
 func (r *Relay) RemoteAddr() net.Addr { return r.client.RemoteAddr() }
 

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/transport/quic"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/envnames"
 	"github.com/fitzwire/fitz/internal/poison"
@@ -164,8 +166,13 @@ type server interface {
 func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, signals <-chan os.Signal, manager string) int {
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
+	if slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Transport == config.TransportQUIC }) {
+		slog.SetDefault(log) // quic-go reports small UDP buffers through the standard logger
+	}
 	dir := p.directory(c, log, stderr)
-	options := append([]broker.Option{broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory()}, p.Options...)
+	options := append([]broker.Option{
+		broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory(), broker.WithQUIC(quic.Listen),
+	}, p.Options...)
 	b, first, err := start(signals, func(ctx context.Context) (server, error) {
 		if c.Cluster != nil {
 			return startNode(ctx, c, dir, options)

@@ -115,7 +115,7 @@ func keepAttachable(c *engine.Config, log io.Writer) error {
 	all := len(cells)
 	cells = slices.DeleteFunc(cells, func(cell engine.Cell) bool { return !engine.RunsAttached(cell.Scenario) })
 	if len(cells) == 0 {
-		return &usageError{errors.New("none of the chosen cases can run through a follower")}
+		return &usageError{errors.New("each of the chosen cases needs the broker's clock, settings or process")}
 	}
 	for _, cell := range cells {
 		c.Select.Cases = append(c.Select.Cases, cell.Name())

@@ -77,7 +77,7 @@ type runCommand struct {
 	TokenSecret   string        `help:"HS256 secret with which the broker verifies JWTs (default: from spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
 	Follower      bool          `help:"Start a cluster of three nodes and run through a follower (Linux). Cases that need the broker's clock, settings or process are left out."`
 	Seed          string        `help:"Random seed (default: chosen and printed)." placeholder:"N"`
-	Over          string        `help:"Run the tcp cases over Unix sockets, or against the in-memory connections of the embedded broker." enum:"unix,embedded," default:"" placeholder:"unix|embedded"`
+	Over          string        `help:"Run the tcp cases over Unix sockets, against the in-memory connections of the embedded broker, or over QUIC. QUIC leaves out the same cases as --follower." enum:"unix,embedded,quic," default:"" placeholder:"unix|embedded|quic"`
 	Bodies        string        `help:"Run the client scenarios for jobs, KV, streams and commits with every body padded to this size, so that it travels in blocks." placeholder:"100kB"`
 	Programs      string        `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
 	Slots         int           `help:"Cases to run in parallel (default: two per CPU)." default:"0"`
@@ -140,6 +140,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		err = line.Mutants.run(ctx, line.Root, stdout)
 	case chosen.Command() == "ledger":
 		err = line.Ledger.run(ctx, line.Root, stdout)
+	case line.Run.Over == overQUIC:
+		err = line.Run.runOverQUIC(ctx, line.Root, stdout, stderr)
 	case line.Run.Follower:
 		err = line.Run.runThroughFollower(ctx, line.Root, stdout, stderr)
 	default:
@@ -213,7 +215,7 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 		text = stderr // so that the output is the report and nothing else
 	}
 	config, missing, err := r.config(ctx, tree, folder, text)
-	if err == nil && r.Follower {
+	if err == nil && (r.Follower || r.Over == overQUIC) {
 		err = keepAttachable(&config, text)
 	}
 	if err == nil && r.Bodies != "" {
@@ -371,6 +373,11 @@ func (r *runCommand) replay() string {
 		again := *r
 		again.Follower, again.Broker, again.TokenBroker = false, "", ""
 		return again.replay() + " --follower"
+	}
+	if r.Over == overQUIC {
+		again := *r
+		again.Over, again.Broker, again.TokenBroker = "", "", ""
+		return again.replay() + " --over " + overQUIC
 	}
 	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}, {"bodies", r.Bodies}} {
 		if flag.value != "" {

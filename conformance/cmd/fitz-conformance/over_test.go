@@ -23,3 +23,16 @@ func TestSuiteOverUnixSocketsAndEmbedded(t *testing.T) {
 		t.Log(strings.TrimSpace(stdout))
 	}
 }
+
+// W-15: the Go SDK and the broker pass the cases that can run over QUIC. The task conformance:quic runs every column,
+// and the Rust SDK.
+func TestSuiteOverQUIC(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the suite")
+	}
+	code, stdout, stderr := call(t, "run", "--over", "quic", "--language", "go", "--auth", "token", "--labels", "on", "--quiet")
+	if code != exitOK {
+		t.Errorf("exit %d\n%s%s", code, stdout, stderr)
+	}
+	t.Log(strings.TrimSpace(stdout))
+}

@@ -78,6 +78,7 @@ const (
 	ListenerTransportWebsocket = "websocket"
 	ListenerTransportAdmin     = "admin"
 	ListenerTransportUnix      = "unix"
+	ListenerTransportQUIC      = "quic"
 )
 
 // Values of auth of listener.
@@ -93,6 +94,8 @@ type Sessions struct {
 	TCP uint64 `json:"tcp"`
 	// Sessions over WebSocket.
 	Websocket uint64 `json:"websocket"`
+	// Sessions over QUIC.
+	QUIC uint64 `json:"quic"`
 	// Connections without a complete first record.
 	Preauth uint64 `json:"preauth"`
 	// Sessions that are not being read because their replies are backed up.

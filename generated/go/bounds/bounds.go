@@ -50,6 +50,31 @@ const (
 	// CloseUnreadMs: ms from the close, per connection whose peer has not closed. Beyond it: connection reset, until then
 	// it counts for connections_max.
 	CloseUnreadMs = 5000
+	// QUICHandshakesMax: handshakes in progress, each of which also counts for connections_max, per QUIC listener. An
+	// operator may change it. Beyond it: the new connection is refused.
+	QUICHandshakesMax = 1024
+	// QUICStreamsMax: open streams, each of which counts for connections_max, per QUIC connection. Beyond it: the client
+	// gets no credit for another stream.
+	QUICStreamsMax = 32
+	// QUICBacklogMax: streams that wait to become sessions, per QUIC listener. Beyond it: the new stream is reset.
+	QUICBacklogMax = 1024
+	// QUICWindowBytes: received bytes that the session has not read, per QUIC stream. An operator may change it. Beyond it:
+	// the client's writes on that stream wait.
+	QUICWindowBytes = 262144
+	// QUICIdleMs: ms without a packet, per QUIC connection. Beyond it: the connection is lost, which does not prove that
+	// the peer has gone.
+	QUICIdleMs = 60000
+	// QUICKeepAliveMs: ms without a packet, per QUIC connection of an SDK. Beyond it: the client sends a keep-alive packet.
+	QUICKeepAliveMs = 10000
+	// SDKQUICHandshakeMs: ms without an answer, per QUIC handshake of an SDK. Beyond it: conn.refused, which says that UDP
+	// may be blocked.
+	SDKQUICHandshakeMs = 5000
+	// SDKQUICTransferStreamsMax: sessions for transfers, per SDK client over QUIC. Beyond it: transfers share the stream
+	// that has the fewest.
+	SDKQUICTransferStreamsMax = 16
+	// SDKQUICWindowBytes: received bytes that the session has not read, per QUIC stream of an SDK. Beyond it: the broker's
+	// writes on that stream wait.
+	SDKQUICWindowBytes = 1048576
 	// PredecessorWaitMs: ms, per start at a data directory that another process owns. Beyond it: startup fails.
 	PredecessorWaitMs = 1000
 	// LogBufferBytes: bytes of lines that are not written yet, per log of the broker. Beyond it: line dropped and counted.
@@ -562,7 +587,8 @@ const (
 	AttachmentIdleMs = 60000
 	// TicketBytesMax: bytes, per ticket.
 	TicketBytesMax = 256
-	// TicketSessionsMax: sessions, per ticket. Beyond it: the oldest is closed with `ticket reused`.
+	// TicketSessionsMax: sessions, per ticket of a session that is not on QUIC. Beyond it: the oldest is closed with
+	// `ticket reused`.
 	TicketSessionsMax = 4
 	// SDKAttachmentsMax: transfers of one kind, per SDK client. An operator may change it. Beyond it: wait for a transfer
 	// to end; request.overload if none has moved for a request timeout.
@@ -876,8 +902,8 @@ const (
 	ReactionClose   Reaction = "close"
 	ReactionEvict   Reaction = "evict"
 	ReactionPause   Reaction = "pause"
-	ReactionDrop    Reaction = "drop"
 	ReactionDefer   Reaction = "defer"
+	ReactionDrop    Reaction = "drop"
 	ReactionCut     Reaction = "cut"
 	ReactionClamp   Reaction = "clamp"
 )
@@ -917,6 +943,15 @@ var All = []Bound{
 	{Name: "admin_connections_max", Default: AdminConnectionsMax, Unit: "connections", Scope: "admin interface", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest of them is closed", Because: "a health check must get through while others hold connections"},
 	{Name: "descriptors_reserved", Default: DescriptorsReserved, Unit: "file descriptors", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the remaining file descriptors limit the connections if they are fewer than connections_max", Because: "the admin interface and files need descriptors when clients use all others"},
 	{Name: "close_unread_ms", Default: CloseUnreadMs, Unit: "ms from the close", Scope: "connection whose peer has not closed", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "connection reset, until then it counts for connections_max", Because: "the kernel would otherwise keep unread data for minutes"},
+	{Name: "quic_handshakes_max", Default: QUICHandshakesMax, Least: 1, Unit: "handshakes in progress, each of which also counts for connections_max", Scope: "QUIC listener", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "the new connection is refused", Because: "A handshake takes memory and CPU before its peer is known."},
+	{Name: "quic_streams_max", Default: QUICStreamsMax, Unit: "open streams, each of which counts for connections_max", Scope: "QUIC connection", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "the client gets no credit for another stream", Because: "A client needs its main session, one for each transfer, and room for those that are closing."},
+	{Name: "quic_backlog_max", Default: QUICBacklogMax, Unit: "streams that wait to become sessions", Scope: "QUIC listener", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the new stream is reset", Because: "It stands for the listen backlog of TCP, and each of these streams may fill its window."},
+	{Name: "quic_window_bytes", Default: QUICWindowBytes, Least: 65536, Unit: "received bytes that the session has not read", Scope: "QUIC stream", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "the client's writes on that stream wait", Because: "It stands for the receive buffer of a TCP socket, and limits an upload to one window per round trip."},
+	{Name: "quic_idle_ms", Default: QUICIdleMs, Unit: "ms without a packet", Scope: "QUIC connection", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the connection is lost, which does not prove that the peer has gone", Because: "No packet tells of a peer that was killed, and a session may have no heartbeats."},
+	{Name: "quic_keep_alive_ms", Default: QUICKeepAliveMs, Unit: "ms without a packet", Scope: "QUIC connection of an SDK", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the client sends a keep-alive packet", Because: "It keeps a NAT's mapping, and tells the broker of a new address."},
+	{Name: "sdk_quic_handshake_ms", Default: SDKQUICHandshakeMs, Unit: "ms without an answer", Scope: "QUIC handshake of an SDK", ChosenBy: ChooserLocal, Reaction: ReactionClose, Beyond: "conn.refused, which says that UDP may be blocked", Because: "A firewall drops UDP without an error."},
+	{Name: "sdk_quic_transfer_streams_max", Default: SDKQUICTransferStreamsMax, Unit: "sessions for transfers", Scope: "SDK client over QUIC", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "transfers share the stream that has the fewest", Because: "Each counts for connections_max and quic_streams_max."},
+	{Name: "sdk_quic_window_bytes", Default: SDKQUICWindowBytes, Unit: "received bytes that the session has not read", Scope: "QUIC stream of an SDK", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "the broker's writes on that stream wait", Because: "It limits the client's memory, and a download to one window per round trip."},
 	{Name: "predecessor_wait_ms", Default: PredecessorWaitMs, Unit: "ms", Scope: "start at a data directory that another process owns", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "startup fails", Because: "A killed broker keeps its directory and ports until the kernel has cleaned up, which takes tens of milliseconds after an fsync."},
 	{Name: "log_buffer_bytes", Default: LogBufferBytes, Unit: "bytes of lines that are not written yet", Scope: "log of the broker", ChosenBy: ChooserLocal, Reaction: ReactionDrop, Beyond: "line dropped and counted", Because: "a slow log reader must not block the broker"},
 	{Name: "connect_wait_ms", Default: ConnectWaitMs, Least: 1000, Unit: "ms", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "reset (`connect timeout`)", Because: "an idle connection must not hold a slot"},
@@ -1133,7 +1168,7 @@ var All = []Bound{
 	{Name: "attachment_loan_bytes_max", Default: AttachmentLoanBytesMax, Least: 65791, Unit: "bytes of the bodies, plus 256 each", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "bodies that have been read are dropped; if there are none, FETCH and LAST get 2014 until one is read or idle", Because: "A stream record that fits no reply with its type is held in memory until its reader has fetched the body."},
 	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
 	{Name: "ticket_bytes_max", Default: TicketBytesMax, Unit: "bytes", Scope: "ticket", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The broker makes tickets, and a client must be able to present one in CONNECT."},
-	{Name: "ticket_sessions_max", Default: TicketSessionsMax, Unit: "sessions", Scope: "ticket", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is closed with `ticket reused`", Because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."},
+	{Name: "ticket_sessions_max", Default: TicketSessionsMax, Unit: "sessions", Scope: "ticket of a session that is not on QUIC", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is closed with `ticket reused`", Because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."},
 	{Name: "sdk_attachments_max", Default: SDKAttachmentsMax, Least: 1, Unit: "transfers of one kind", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "wait for a transfer to end; request.overload if none has moved for a request timeout", Because: "Each transfer holds a window of blocks."},
 	{Name: "sdk_body_max", Default: SDKBodyMax, Least: 1, Unit: "bytes", Scope: "body or value, SDK", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "config.invalid when sending, 10005 when receiving", Because: "A body is held in memory; anything larger is an attachment."},
 	{Name: "sdk_body_held_bytes_max", Default: SDKBodyHeldBytesMax, Unit: "bytes of large bodies that were fetched ahead", Scope: "SDK consumer, reader or worker", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "the next body is fetched when the program has taken one", Because: "One reply can name a thousand bodies."},

@@ -17,6 +17,8 @@ type Limits struct {
 	HTTPHeaderBytesMax             int64 // bytes
 	ConnectionsMax                 int64 // connections, and sessions whose leases outlast theirs
 	ConnectionsPerAddressMax       int64 // connections as for connections_max, 0 for no limit
+	QUICHandshakesMax              int64 // handshakes in progress, each of which also counts for connections_max
+	QUICWindowBytes                int64 // received bytes that the session has not read
 	ConnectWaitMs                  int64 // ms
 	SessionInFlightMax             int64 // executing requests
 	SessionMalformedMax            int64 // malformed requests
@@ -206,6 +208,8 @@ func Default() Limits {
 		HTTPHeaderBytesMax:             HTTPHeaderBytesMax,
 		ConnectionsMax:                 ConnectionsMax,
 		ConnectionsPerAddressMax:       ConnectionsPerAddressMax,
+		QUICHandshakesMax:              QUICHandshakesMax,
+		QUICWindowBytes:                QUICWindowBytes,
 		ConnectWaitMs:                  ConnectWaitMs,
 		SessionInFlightMax:             SessionInFlightMax,
 		SessionMalformedMax:            SessionMalformedMax,
@@ -436,6 +440,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.ConnectionsMax
 	case "connections_per_address_max":
 		return &l.ConnectionsPerAddressMax
+	case "quic_handshakes_max":
+		return &l.QUICHandshakesMax
+	case "quic_window_bytes":
+		return &l.QUICWindowBytes
 	case "connect_wait_ms":
 		return &l.ConnectWaitMs
 	case "session_in_flight_max":

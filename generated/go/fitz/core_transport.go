@@ -74,7 +74,7 @@ func explainSocket(path string, err error) error {
 }
 
 // isSocket reports whether the kernel buffers a connection. One from WithDialer may be anything.
-func isSocket(conn net.Conn) bool {
+func isSocket(conn io.Writer) bool {
 	switch conn.(type) {
 	case *net.TCPConn, *net.UnixConn:
 		return true
@@ -97,7 +97,7 @@ func receive(buf *bytes.Buffer, r io.Reader) ([]byte, error) {
 
 // tcpTransport has the length of each message in front of it.
 type tcpTransport struct {
-	conn    net.Conn
+	conn    io.WriteCloser
 	raw     net.Conn // below TLS, else conn
 	in      *bufio.Reader
 	max     int64

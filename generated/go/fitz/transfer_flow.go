@@ -51,6 +51,10 @@ type transfer struct {
 	id, key uuid
 	slots   *slots // of which it holds one; nil for a pipe that needs none
 
+	// The link's lock guards these.
+	lane   *lane // nil until the transfer needs a session
+	parted bool
+
 	session  atomic.Pointer[session]
 	window   int
 	sent     []*block      // whose replies are not taken yet, oldest first
@@ -66,8 +70,9 @@ type transfer struct {
 
 // newTransfer returns a transfer, which must be closed.
 func (c *engine) newTransfer(typ wire.MessageType, pipe bool) *transfer {
-	c.link().join()
-	return &transfer{engine: c, typ: typ, pipe: pipe, window: windowLeast}
+	t := &transfer{engine: c, typ: typ, pipe: pipe, window: windowLeast}
+	c.link().join(t)
+	return t
 }
 
 // close cancels an unfinished transfer in the broker, without waiting for the reply.
@@ -76,7 +81,7 @@ func (t *transfer) close() {
 		if s := t.session.Load(); s != nil && t.droppable.Load() {
 			s.drop(t.id)
 		}
-		t.engine.link().part(t.engine.clock.Now())
+		t.engine.link().part(t, t.engine.clock.Now())
 	})
 }
 
@@ -87,7 +92,7 @@ func (s *session) drop(id uuid) {
 // connect gives the transfer a session, within the request timeout.
 func (t *transfer) connect(ctx context.Context) error {
 	for {
-		s, err := t.engine.linkSession(ctx)
+		s, err := t.engine.linkSession(ctx, t)
 		if err == nil {
 			t.session.Store(s)
 			return nil

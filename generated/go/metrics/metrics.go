@@ -857,6 +857,11 @@ type Tls struct {
 	// CertificateExpiryTimestampSeconds is fitz_tls_certificate_expiry_timestamp_seconds: unix time at which a listener's
 	// active certificate expires; labels: listener.
 	CertificateExpiryTimestampSeconds *prometheus.GaugeVec
+	// QUICConnections is fitz_quic_connections: QUIC connections, handshakes included; labels: listener.
+	QUICConnections *prometheus.GaugeVec
+	// QUICRefusalsTotal is fitz_quic_refusals_total: refused QUIC connections and streams, by the limit reached; labels:
+	// bound.
+	QUICRefusalsTotal *prometheus.CounterVec
 }
 
 // NewTls makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one of
@@ -867,6 +872,8 @@ func NewTls(reg prometheus.Registerer) *Tls {
 		HandshakesTotal:                   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_tls_handshakes_total", Help: "TLS handshakes that were completed."}, []string{"listener"}),
 		HandshakeFailuresTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_tls_handshake_failures_total", Help: "TLS handshakes that failed, by reason certificate, protocol, timeout, closed or other."}, []string{"reason"}),
 		CertificateExpiryTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_tls_certificate_expiry_timestamp_seconds", Help: "Unix time at which a listener's active certificate expires."}, []string{"listener"}),
+		QUICConnections:                   factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_quic_connections", Help: "QUIC connections, handshakes included."}, []string{"listener"}),
+		QUICRefusalsTotal:                 factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_quic_refusals_total", Help: "Refused QUIC connections and streams, by the limit reached."}, []string{"bound"}),
 	}
 }
 

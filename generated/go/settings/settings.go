@@ -240,6 +240,13 @@ var (
 		Env:     "FITZ_UNIX_MODE",
 		Doc:     "File mode of Unix sockets, in octal. A client needs write permission to connect.",
 	}
+	SettingQUIC = Setting{
+		Name: "quic",
+		Type: "text",
+		Flag: "quic",
+		Env:  "FITZ_QUIC",
+		Doc:  "HOST:PORT at which to accept QUIC over UDP, such as :4191. It needs tls_cert and tls_key.",
+	}
 	SettingExitWithStdin = Setting{
 		Name:    "exit_with_stdin",
 		Type:    "bool",
@@ -605,6 +612,7 @@ var All = []Setting{
 	SettingAddressesFile,
 	SettingUnix,
 	SettingUnixMode,
+	SettingQUIC,
 	SettingExitWithStdin,
 	SettingAuth,
 	SettingPrincipalsFile,

@@ -33,6 +33,7 @@ type Client struct {
 // Connect opens a client. The url is fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket,
 // with TLS fitzs://, tls:// or wss://, and unix:///path for a Unix socket. A port that is left out is that of the
 // default listener, and an empty url means that of the environment variable FITZ_URL, else DefaultURL.
+// quic://host:port needs the import of the package fitzquic.
 //
 // For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
 // every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, in place of a CA.
@@ -50,7 +51,7 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 		url = sdk.DefaultURL
 	}
 	at, bad := parseAddresses(url)
-	if err = errors.Join(err, bad); err != nil {
+	if err = errors.Join(err, bad, checkQUIC(at, o)); err != nil {
 		return nil, in(sdk.OpConnect, "", invalid(err))
 	}
 	c := newClient(newEngine(o, at))

@@ -17,6 +17,7 @@ import (
 // address is where a broker is reached.
 type address struct {
 	websocket bool
+	quic      bool
 	tls       bool
 	host      string
 	hostPort  string
@@ -70,8 +71,8 @@ func parseAddresses(text string) ([]address, error) {
 	return list, nil
 }
 
-// parseAddress reads SCHEME://host[:port] for TCP, ws://host[:port][/path] for WebSocket and unix:///path. Nothing of
-// a bad address is in the error, because people put secrets into addresses.
+// parseAddress reads SCHEME://host[:port] for TCP and QUIC, ws://host[:port][/path] for WebSocket and unix:///path.
+// Nothing of a bad address is in the error, because people put secrets into addresses.
 func parseAddress(text string) (address, error) {
 	if commaHost.MatchString(text) {
 		return address{}, errors.New("address: each address of a list needs its scheme")
@@ -89,6 +90,8 @@ func parseAddress(text string) (address, error) {
 	case "tcp", sdk.Scheme:
 	case "tls", sdk.Scheme + "s":
 		a.tls = true
+	case "quic":
+		a.quic, a.tls = true, true
 	case "ws", "wss":
 		a.websocket, a.tls = true, u.Scheme == "wss"
 		port, path = sdk.WebSocketPort, u.EscapedPath()
@@ -98,7 +101,7 @@ func parseAddress(text string) (address, error) {
 	case "unix":
 		return parseSocket(u)
 	default:
-		const schemes = sdk.Scheme + ", tcp, ws or unix, or with TLS " + sdk.Scheme + "s, tls or wss"
+		const schemes = sdk.Scheme + ", tcp, ws or unix, or with TLS " + sdk.Scheme + "s, tls, wss or quic"
 		return a, errors.New("address: the scheme must be " + schemes)
 	}
 	if given := u.Port(); given != "" {
@@ -128,7 +131,7 @@ func parsePin(u *url.URL) (string, error) {
 	switch {
 	case !pinForm.MatchString(pin):
 		return "", errors.New("address: a pinned key is sha256: and 64 hex digits")
-	case u.Scheme != sdk.Scheme+"s" && u.Scheme != "tls" && u.Scheme != "wss":
+	case u.Scheme != sdk.Scheme+"s" && u.Scheme != "tls" && u.Scheme != "wss" && u.Scheme != "quic":
 		return "", errors.New("address: a pinned key needs TLS")
 	}
 	return pin, nil

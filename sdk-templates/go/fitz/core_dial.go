@@ -136,9 +136,10 @@ type racer struct {
 type race struct {
 	engine    *engine
 	token     string
-	secure    []*tls.Config // by member
-	previous  *target       // of the last session, which is tried last; nil before the first
-	preferred *target       // is tried first; nil if there is none
+	secure    []*tls.Config  // by member
+	previous  *target        // of the last session, which is tried last; nil before the first
+	preferred *target        // is tried first; nil if there is none
+	beside    sdk.QUICStream // if set, only the preferred target is tried, on this stream's connection
 
 	waiting  []target
 	started  []*racer
@@ -186,6 +187,9 @@ func (r *race) lineUp() {
 	}
 	if r.preferred != nil {
 		r.waiting = append(r.waiting, *r.preferred)
+	}
+	if r.beside != nil {
+		return
 	}
 	for i := range count {
 		if t := (target{member: (first + i) % count}); !slices.Contains(r.waiting, t) {
@@ -259,7 +263,7 @@ func (r *race) try(ctx context.Context, t *racer) {
 		t.ips, t.err = c.options.lookup(ctx, "ip", a.host)
 		return
 	}
-	opened, err := openTransport(ctx, a, r.endpoint(t.target), c.options, r.secure[t.member])
+	opened, err := r.open(ctx, t.target)
 	if err != nil {
 		t.err = err
 		return
@@ -275,6 +279,15 @@ func (r *race) try(ctx context.Context, t *racer) {
 		return
 	}
 	t.session = s
+}
+
+// open connects to a target.
+func (r *race) open(ctx context.Context, t target) (transport, error) {
+	a, o := r.engine.addresses[t.member], r.engine.options
+	if a.quic {
+		return openQUIC(ctx, r.beside, r.endpoint(t), o, r.secure[t.member])
+	}
+	return openTransport(ctx, a, r.endpoint(t), o, r.secure[t.member])
 }
 
 // endpoint returns what is dialled for a target: host and port, or the path of a socket.

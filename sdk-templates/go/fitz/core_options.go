@@ -103,9 +103,9 @@ func WithTokenFile(name string) Option {
 	})
 }
 
-// WithTLSConfig sets what the connections to addresses with TLS (fitzs, tls, wss) are made with; the other options of
-// TLS come on top. It is not changed. Versions before TLS 1.2 are config.invalid, and so are options of TLS with an
-// address without.
+// WithTLSConfig sets what the connections to addresses with TLS (fitzs, tls, wss, quic) are made with; the other
+// options of TLS come on top. It is not changed. Versions before TLS 1.2 are config.invalid, and so are options of TLS
+// with an address without.
 func WithTLSConfig(config *tls.Config) Option { return func(o *options) { o.tls.base = config } }
 
 // WithCAFile sets a file with certificates in PEM that are trusted instead of those of the machine. It is read before
@@ -154,7 +154,7 @@ func WithHooks(hooks Hooks) Option { return func(o *options) { o.hooks = hooks }
 
 // WithDialer sets how network connections are opened, for example through a proxy. For an address with TLS the client
 // secures what it returns. The network is "tcp" or "unix". Host names are passed to it unresolved, and for a list of
-// addresses it may be called concurrently.
+// addresses it may be called concurrently. A quic:// address with it is config.invalid.
 func WithDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) Option {
 	return func(o *options) { o.dial, o.lookup = dial, nil }
 }

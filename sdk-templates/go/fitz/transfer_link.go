@@ -10,50 +10,117 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// link is a client's second session, which carries only blocks, so that renewals and small requests never queue behind
-// them (T-40). It is opened on first use and closed when idle.
+// link has a client's second sessions, which carry only blocks, so that renewals and small requests never queue behind
+// them (T-40).
 type link struct {
 	baseService
 
-	mu        sync.Mutex
+	mu    sync.Mutex
+	lanes []*lane       // only the first is used, except over QUIC
+	users int           // transfers
+	idle  chan struct{} // closed when there is no transfer; nil: not waited for
+	slots [slotUses][contents]*slots
+}
+
+// lane is one second session, which is opened on first use and closed when idle. The link's lock guards it.
+type lane struct {
 	session   *session
 	dial      *linkDial     // in progress
 	users     int           // transfers
 	idleSince time.Duration // when the last of them ended
-	idle      chan struct{} // closed when there is no transfer; nil: not waited for
 	wake      chan struct{} // holds something when the session's watcher should look again
-	slots     [slotUses][contents]*slots
 }
 
 func (c *engine) link() *link { return serviceOf[*link](c) }
 
-// linkDial is one attempt to open the second session, which all transfers share.
+// linkDial is one attempt to open a second session, which the transfers of its lane share.
 type linkDial struct {
 	done    chan struct{}
 	session *session
 	err     error
 }
 
-// join counts a transfer, which keeps the session open until part.
-func (l *link) join() {
+// join counts a transfer, which keeps a session open until part.
+func (l *link) join(t *transfer) {
+	overQUIC := t.engine.overQUIC()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.users++
+	if !overQUIC { // there a transfer that still waits for its slot must not occupy a stream
+		l.enterLane(t, l.firstLane())
+	}
 }
 
-func (l *link) part(now time.Duration) {
+func (l *link) part(t *transfer, now time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.leaveLane(t, now)
+	t.parted = true
 	l.users--
-	if l.users > 0 {
-		return
-	}
-	l.idleSince = now
-	notify(l.wake)
-	if l.idle != nil {
+	if l.users == 0 && l.idle != nil {
 		close(l.idle)
 		l.idle = nil
 	}
+}
+
+// overQUIC reports whether the latest main session is a QUIC stream.
+func (c *engine) overQUIC() bool { return c.latestSession().quicStream() != nil }
+
+// firstLane returns the lane that all transfers share without QUIC. The lock is held.
+func (l *link) firstLane() *lane {
+	if len(l.lanes) == 0 {
+		l.lanes = append(l.lanes, &lane{})
+	}
+	return l.lanes[0]
+}
+
+// freeLane returns a lane without transfers, or at the limit the one with the fewest (T-55). The lock is held.
+func (l *link) freeLane() *lane {
+	best := l.firstLane()
+	for _, other := range l.lanes {
+		if other.users < best.users {
+			best = other
+		}
+	}
+	if best.users > 0 && len(l.lanes) < bounds.SDKQUICTransferStreamsMax {
+		best = &lane{}
+		l.lanes = append(l.lanes, best)
+	}
+	return best
+}
+
+// enterLane and leaveLane count a transfer in a lane. The lock is held.
+func (l *link) enterLane(t *transfer, to *lane) {
+	t.lane = to
+	to.users++
+}
+
+func (l *link) leaveLane(t *transfer, now time.Duration) {
+	from := t.lane
+	if from == nil {
+		return
+	}
+	t.lane = nil
+	from.users--
+	if from.users == 0 {
+		from.idleSince = now
+		notify(from.wake)
+	}
+}
+
+// laneFor returns the lane of a transfer that connects, or nil if it is closed. The main session may have changed its
+// transport since the last time. The lock is held.
+func (l *link) laneFor(t *transfer, overQUIC bool, now time.Duration) *lane {
+	switch {
+	case t.parted:
+	case overQUIC && (t.lane == nil || t.lane.users > 1):
+		l.leaveLane(t, now)
+		l.enterLane(t, l.freeLane())
+	case !overQUIC && t.lane != l.firstLane():
+		l.leaveLane(t, now)
+		l.enterLane(t, l.firstLane())
+	}
+	return t.lane
 }
 
 // share returns how many blocks one transfer may leave unanswered. All transfers together keep to two full windows,
@@ -80,22 +147,32 @@ func (l *link) awaitIdle(ctx context.Context) {
 	}
 }
 
-// opening ends the session if the first one has reached another broker lifetime. After a failover the old broker may be
-// silent, and its transfers are over.
+// opening ends the second sessions if the first one has reached another broker lifetime. After a failover the old
+// broker may be silent, and its transfers are over.
 func (l *link) opening(first *session, _ bool) {
+	var sessions []*session
 	l.mu.Lock()
-	s := l.session
+	for _, each := range l.lanes {
+		sessions = append(sessions, each.session)
+	}
 	l.mu.Unlock()
-	if s != nil && s.lifetime() != first.lifetime() {
-		s.end(local(sdk.CodeConnLost, "the broker was replaced", nil))
+	for _, s := range sessions {
+		if s != nil && s.lifetime() != first.lifetime() {
+			s.end(local(sdk.CodeConnLost, "the broker was replaced", nil))
+		}
 	}
 }
 
-// linkSession returns the second session, after one attempt to open it if there is none.
-func (c *engine) linkSession(ctx context.Context) (*session, error) {
-	l := c.link()
+// linkSession returns a transfer's second session, after one attempt to open it if there is none.
+func (c *engine) linkSession(ctx context.Context, t *transfer) (*session, error) {
+	l, overQUIC, now := c.link(), c.overQUIC(), c.clock.Now()
 	l.mu.Lock()
-	s, dial := l.session, l.dial
+	own := l.laneFor(t, overQUIC, now)
+	if own == nil {
+		l.mu.Unlock()
+		return nil, context.Canceled
+	}
+	s, dial := own.session, own.dial
 	if s != nil && !s.hasEnded() {
 		l.mu.Unlock()
 		return s, nil
@@ -103,11 +180,11 @@ func (c *engine) linkSession(ctx context.Context) (*session, error) {
 	starts := dial == nil
 	if starts {
 		dial = &linkDial{done: make(chan struct{})}
-		l.dial = dial
+		own.dial = dial
 	}
 	l.mu.Unlock()
 	if starts {
-		c.background(func() { c.runLink(dial) })
+		c.background(func() { c.runLink(own, dial) })
 	}
 	select {
 	case <-dial.done:
@@ -119,12 +196,12 @@ func (c *engine) linkSession(ctx context.Context) (*session, error) {
 	}
 }
 
-// runLink opens the second session, and closes it when it is not needed any more.
-func (c *engine) runLink(dial *linkDial) {
+// runLink opens a lane's second session, and closes it when it is not needed any more.
+func (c *engine) runLink(own *lane, dial *linkDial) {
 	l, wake := c.link(), make(chan struct{}, 1)
 	s, issuer, err := c.dialLink()
 	l.mu.Lock()
-	l.session, l.dial, l.wake = s, nil, wake
+	own.session, own.dial, own.wake = s, nil, wake
 	l.mu.Unlock()
 	dial.session, dial.err = s, err
 	close(dial.done)
@@ -138,7 +215,7 @@ func (c *engine) runLink(dial *linkDial) {
 		ticketEnded = issuer.done
 	}
 	for !s.hasEnded() && c.life.Err() == nil {
-		left, retired := l.retire(s, c.clock.Now()-patience)
+		left, retired := l.retire(own, s, c.clock.Now()-patience)
 		if retired {
 			return
 		}
@@ -167,17 +244,17 @@ func (c *engine) runLink(dial *linkDial) {
 
 // retire takes a session out of use if it has been idle since the cutoff. Otherwise it returns how much longer it must
 // stay idle, which is never while a transfer runs.
-func (l *link) retire(s *session, cutoff time.Duration) (left time.Duration, retired bool) {
+func (l *link) retire(own *lane, s *session, cutoff time.Duration) (left time.Duration, retired bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.users > 0 {
+	if own.users > 0 {
 		return never, false
 	}
-	if l.idleSince > cutoff {
-		return l.idleSince - cutoff, false
+	if own.idleSince > cutoff {
+		return own.idleSince - cutoff, false
 	}
-	if l.session == s {
-		l.session = nil
+	if own.session == s {
+		own.session = nil
 	}
 	return 0, true
 }
@@ -191,7 +268,8 @@ func (c *engine) dialLink() (s, issuer *session, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	r.preferred = &c.latestSession().target
+	main := c.latestSession()
+	r.preferred, r.beside = &main.target, main.quicStream()
 	if r.token, issuer, err = c.linkCredential(ctx); err == nil {
 		s, err = r.run(ctx)
 	}

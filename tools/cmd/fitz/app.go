@@ -11,12 +11,14 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/alecthomas/kong"
 	"golang.org/x/term"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	_ "github.com/fitzwire/fitz/generated/go/fitzquic" // for quic:// addresses
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/cliref"
 	"github.com/fitzwire/fitz/internal/envnames"
@@ -62,7 +64,7 @@ type stdio struct {
 
 // grammar is the command line.
 type grammar struct {
-	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls:// or wss://, or unix:///path (default ${default_url}). Separate the nodes of a cluster with commas. fitzs://sha256:HEX@host:port pins the broker's key."`
+	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls://, wss:// or quic://, or unix:///path (default ${default_url}). Separate the nodes of a cluster with commas. fitzs://sha256:HEX@host:port pins the broker's key."`
 	JSON bool   `name:"json" group:"Flags of every command:" help:"Print JSON, one object per line."`
 
 	Security security `embed:"" group:"Flags of every command:"`
@@ -391,6 +393,10 @@ func (a *app) connect(ctx context.Context, more ...fitz.Option) (*fitz.Client, e
 	options, err := a.options()
 	if err != nil {
 		return nil, err
+	}
+	if strings.Contains(strings.ToLower(a.url), "quic://") {
+		// quic-go would warn on every run that the kernel's default UDP buffers are small.
+		_ = os.Setenv("QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING", "true") // the name is valid
 	}
 	client, err := fitz.Connect(ctx, a.url, append(options, more...)...)
 	if errors.Is(err, fitz.ErrAuthRejected) && a.security.TokenFile == "" && a.variable(fitz.EnvToken) == "" {

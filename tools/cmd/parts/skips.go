@@ -28,7 +28,7 @@ func skipIn(line string) (string, bool) {
 var allowedSkips = regexp.MustCompile(strings.Join([]string{
 	// A long test waits for a flag, and names the task that sets it. test:full includes the others.
 	`\btest:(full|long|install|release|connectors)\b`,
-	// These cases cannot run through a follower. conformance:sample runs them on a single broker.
+	// These cases cannot run through a follower or over QUIC. conformance:sample runs them on a single broker.
 	`^\d+ of \d+ cases, which need the broker's clock, settings or process$`,
 	// These depend on the size of their bodies. conformance:sample runs them with small ones.
 	`^(\d+|steps) of \d+ scenarios with large bodies, because `,

@@ -118,7 +118,8 @@ export class OverviewView extends View {
   #showStatus({ program, version, uptime_seconds, sessions, queue, leases }: Answers['status']): void {
     setText(find('.build', this.panel), `${program} ${version}, up for ${duration(uptime_seconds)}`);
     this.figure('Requests/s', count(Math.round(this.#traffic.requestsPerSecond)));
-    this.figure('Clients', count(sessions.tcp + sessions.websocket));
+    const quic = sessions.quic ?? 0; // a leader of an older release does not report it
+    this.figure('Clients', count(sessions.tcp + sessions.websocket + quic));
     this.figure('Jobs ready', count(queue.ready));
     this.figure('Jobs reserved', count(queue.reserved));
     this.figure('Dead letters', count(queue.dead), queue.dead > 0);

@@ -52,6 +52,33 @@ pub const DESCRIPTORS_RESERVED: u64 = 256;
 /// Ms from the close, per connection whose peer has not closed.
 pub const CLOSE_UNREAD_MS: u64 = 5000;
 
+/// Handshakes in progress, each of which also counts for connections_max, per QUIC listener.
+pub const QUIC_HANDSHAKES_MAX: u64 = 1024;
+
+/// Open streams, each of which counts for connections_max, per QUIC connection.
+pub const QUIC_STREAMS_MAX: u64 = 32;
+
+/// Streams that wait to become sessions, per QUIC listener.
+pub const QUIC_BACKLOG_MAX: u64 = 1024;
+
+/// Received bytes that the session has not read, per QUIC stream.
+pub const QUIC_WINDOW_BYTES: u64 = 262144;
+
+/// Ms without a packet, per QUIC connection.
+pub const QUIC_IDLE_MS: u64 = 60000;
+
+/// Ms without a packet, per QUIC connection of an SDK.
+pub const QUIC_KEEP_ALIVE_MS: u64 = 10000;
+
+/// Ms without an answer, per QUIC handshake of an SDK.
+pub const SDK_QUIC_HANDSHAKE_MS: u64 = 5000;
+
+/// Sessions for transfers, per SDK client over QUIC.
+pub const SDK_QUIC_TRANSFER_STREAMS_MAX: u64 = 16;
+
+/// Received bytes that the session has not read, per QUIC stream of an SDK.
+pub const SDK_QUIC_WINDOW_BYTES: u64 = 1048576;
+
 /// Ms, per start at a data directory that another process owns.
 pub const PREDECESSOR_WAIT_MS: u64 = 1000;
 
@@ -701,7 +728,7 @@ pub const ATTACHMENT_IDLE_MS: u64 = 60000;
 /// Bytes, per ticket.
 pub const TICKET_BYTES_MAX: u64 = 256;
 
-/// Sessions, per ticket.
+/// Sessions, per ticket of a session that is not on QUIC.
 pub const TICKET_SESSIONS_MAX: u64 = 4;
 
 /// Transfers of one kind, per SDK client.

@@ -51,6 +51,33 @@ export const descriptorsReserved = 256;
 /** Ms from the close, per connection whose peer has not closed. */
 export const closeUnreadMs = 5000;
 
+/** Handshakes in progress, each of which also counts for connections_max, per QUIC listener. */
+export const quicHandshakesMax = 1024;
+
+/** Open streams, each of which counts for connections_max, per QUIC connection. */
+export const quicStreamsMax = 32;
+
+/** Streams that wait to become sessions, per QUIC listener. */
+export const quicBacklogMax = 1024;
+
+/** Received bytes that the session has not read, per QUIC stream. */
+export const quicWindowBytes = 262144;
+
+/** Ms without a packet, per QUIC connection. */
+export const quicIdleMs = 60000;
+
+/** Ms without a packet, per QUIC connection of an SDK. */
+export const quicKeepAliveMs = 10000;
+
+/** Ms without an answer, per QUIC handshake of an SDK. */
+export const sdkQuicHandshakeMs = 5000;
+
+/** Sessions for transfers, per SDK client over QUIC. */
+export const sdkQuicTransferStreamsMax = 16;
+
+/** Received bytes that the session has not read, per QUIC stream of an SDK. */
+export const sdkQuicWindowBytes = 1048576;
+
 /** Ms, per start at a data directory that another process owns. */
 export const predecessorWaitMs = 1000;
 
@@ -702,7 +729,7 @@ export const attachmentIdleMs = 60000;
 /** Bytes, per ticket. */
 export const ticketBytesMax = 256;
 
-/** Sessions, per ticket. */
+/** Sessions, per ticket of a session that is not on QUIC. */
 export const ticketSessionsMax = 4;
 
 /** Transfers of one kind, per SDK client. */

@@ -16,7 +16,8 @@ func Lines(s *adminapi.Status) []string {
 	lines := []string{
 		fmt.Sprintf("%s %s (commit %s, spec %s)", display.Text(s.Program), display.Text(s.Version), display.Text(s.Commit), display.Text(s.SpecFingerprint)),
 		fmt.Sprintf("%s for %s, since %s, lifetime %s", display.Text(s.State), display.Age(s.UptimeSeconds), display.Text(s.StartedAt), display.Text(s.Lifetime)),
-		fmt.Sprintf("sessions  %d tcp, %d websocket, %d without a first record, %d paused", s.Sessions.TCP, s.Sessions.Websocket, s.Sessions.Preauth, s.Sessions.Paused),
+		fmt.Sprintf("sessions  %d tcp, %d websocket, %d quic, %d without a first record, %d paused",
+			s.Sessions.TCP, s.Sessions.Websocket, s.Sessions.QUIC, s.Sessions.Preauth, s.Sessions.Paused),
 		fmt.Sprintf("leases    %d held, %d waiting, %d subscriptions, %d snapshots", s.Leases.Held, s.Leases.Waiters, s.Leases.Subscriptions, s.Leases.Snapshots),
 		fmt.Sprintf("notices   %d subscriptions, %d unfinished publishes", s.Notices.Subscriptions, s.Notices.Jobs),
 		fmt.Sprintf("calls     %d running, %d waiting, %d workers with %d free credits", s.RPC.Running, s.RPC.Waiting, s.RPC.Workers, s.RPC.FreeCredit),

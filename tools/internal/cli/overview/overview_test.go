@@ -28,7 +28,7 @@ func TestLines(t *testing.T) {
 	}
 	want := `fitzd 1.2.3 (commit abc, spec 0123456789abcdef)
 draining for 2d3h1m1s, since 2026-01-02T03:04:05.678Z, lifetime 00ff
-sessions  1 tcp, 2 websocket, 3 without a first record, 4 paused
+sessions  1 tcp, 2 websocket, 0 quic, 3 without a first record, 4 paused
 leases    5 held, 6 waiting, 7 subscriptions, 8 snapshots
 notices   9 subscriptions, 10 unfinished publishes
 calls     11 running, 12 waiting, 13 workers with 14 free credits

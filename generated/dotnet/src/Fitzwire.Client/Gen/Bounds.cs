@@ -58,6 +58,33 @@ internal static class Bounds
     /// <summary>Ms from the close, per connection whose peer has not closed.</summary>
     public const int CloseUnreadMs = 5000;
 
+    /// <summary>Handshakes in progress, each of which also counts for connections_max, per QUIC listener.</summary>
+    public const int QuicHandshakesMax = 1024;
+
+    /// <summary>Open streams, each of which counts for connections_max, per QUIC connection.</summary>
+    public const int QuicStreamsMax = 32;
+
+    /// <summary>Streams that wait to become sessions, per QUIC listener.</summary>
+    public const int QuicBacklogMax = 1024;
+
+    /// <summary>Received bytes that the session has not read, per QUIC stream.</summary>
+    public const int QuicWindowBytes = 262144;
+
+    /// <summary>Ms without a packet, per QUIC connection.</summary>
+    public const int QuicIdleMs = 60000;
+
+    /// <summary>Ms without a packet, per QUIC connection of an SDK.</summary>
+    public const int QuicKeepAliveMs = 10000;
+
+    /// <summary>Ms without an answer, per QUIC handshake of an SDK.</summary>
+    public const int SdkQuicHandshakeMs = 5000;
+
+    /// <summary>Sessions for transfers, per SDK client over QUIC.</summary>
+    public const int SdkQuicTransferStreamsMax = 16;
+
+    /// <summary>Received bytes that the session has not read, per QUIC stream of an SDK.</summary>
+    public const int SdkQuicWindowBytes = 1048576;
+
     /// <summary>Ms, per start at a data directory that another process owns.</summary>
     public const int PredecessorWaitMs = 1000;
 
@@ -711,7 +738,7 @@ internal static class Bounds
     /// <summary>Bytes, per ticket.</summary>
     public const int TicketBytesMax = 256;
 
-    /// <summary>Sessions, per ticket.</summary>
+    /// <summary>Sessions, per ticket of a session that is not on QUIC.</summary>
     public const int TicketSessionsMax = 4;
 
     /// <summary>Transfers of one kind, per SDK client.</summary>

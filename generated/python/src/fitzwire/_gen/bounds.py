@@ -56,6 +56,33 @@ DESCRIPTORS_RESERVED: Final = 256
 CLOSE_UNREAD_MS: Final = 5000
 """Ms from the close, per connection whose peer has not closed."""
 
+QUIC_HANDSHAKES_MAX: Final = 1024
+"""Handshakes in progress, each of which also counts for connections_max, per QUIC listener."""
+
+QUIC_STREAMS_MAX: Final = 32
+"""Open streams, each of which counts for connections_max, per QUIC connection."""
+
+QUIC_BACKLOG_MAX: Final = 1024
+"""Streams that wait to become sessions, per QUIC listener."""
+
+QUIC_WINDOW_BYTES: Final = 262144
+"""Received bytes that the session has not read, per QUIC stream."""
+
+QUIC_IDLE_MS: Final = 60000
+"""Ms without a packet, per QUIC connection."""
+
+QUIC_KEEP_ALIVE_MS: Final = 10000
+"""Ms without a packet, per QUIC connection of an SDK."""
+
+SDK_QUIC_HANDSHAKE_MS: Final = 5000
+"""Ms without an answer, per QUIC handshake of an SDK."""
+
+SDK_QUIC_TRANSFER_STREAMS_MAX: Final = 16
+"""Sessions for transfers, per SDK client over QUIC."""
+
+SDK_QUIC_WINDOW_BYTES: Final = 1048576
+"""Received bytes that the session has not read, per QUIC stream of an SDK."""
+
 PREDECESSOR_WAIT_MS: Final = 1000
 """Ms, per start at a data directory that another process owns."""
 
@@ -707,7 +734,7 @@ TICKET_BYTES_MAX: Final = 256
 """Bytes, per ticket."""
 
 TICKET_SESSIONS_MAX: Final = 4
-"""Sessions, per ticket."""
+"""Sessions, per ticket of a session that is not on QUIC."""
 
 SDK_ATTACHMENTS_MAX: Final = 16
 """Transfers of one kind, per SDK client."""

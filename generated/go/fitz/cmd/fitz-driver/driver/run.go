@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	_ "github.com/fitzwire/fitz/generated/go/fitzquic" // the feature quic
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -39,7 +40,7 @@ var hello = result{
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
 		"wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule", "workers",
-		"transfer", "levels", "kv_control", "stream_control",
+		"transfer", "levels", "kv_control", "stream_control", "quic",
 	},
 }
 

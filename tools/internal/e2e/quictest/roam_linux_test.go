@@ -1,0 +1,68 @@
+package quictest
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
+)
+
+var roamSeconds = flag.String("roam-seconds", "", "run `sleep N` under the lease; without it the command ends after the last change")
+
+// W-18. The broker's own account of the lease shows that renewals arrive through each new port, and the exit status
+// that their replies do: fitz exits with 75 if it loses the lease or its connection.
+func TestLeaseIsKeptWhileTheSourcePortChanges(t *testing.T) {
+	cli, err := testtool.Build("tools/cmd/fitz")
+	r := newRig(t, 1)
+	r.must(err)
+	address := r.startSingle()
+	relay, observer := r.relay(address), r.connect(r.url("fitzs", address))
+	const route = "lease://acme/roaming/a"
+	command := []string{"cat"}
+	if *roamSeconds != "" {
+		command = []string{"sleep", *roamSeconds}
+	}
+	holder := localcluster.Command(r.ctx, cli,
+		append([]string{"--url", r.url("quic", relay.Address()), "lease", "acquire", route, "--ttl", "6s", "--"}, command...)...)
+	var output bytes.Buffer
+	holder.Stdout, holder.Stderr = &output, &output
+	input, err := holder.StdinPipe()
+	r.must(err)
+	r.must(holder.Start())
+	defer func() {
+		_ = input.Close()
+		if err := holder.Wait(); err != nil {
+			t.Fatalf("fitz: %v\n%s", err, &output)
+		}
+		if state, err := observer.Lease().Query(r.ctx, route); err != nil || state.Held {
+			t.Errorf("after the command: %+v, %v", state, err)
+		}
+	}()
+
+	r.must(r.Await(r.ctx, func() error {
+		state, err := observer.Lease().Query(r.ctx, route)
+		if err == nil && !state.Held {
+			err = errors.New("the lease is not held yet")
+		}
+		return err
+	}))
+	for change := 1; change <= 3; change++ {
+		r.must(relay.Rebind())
+		least := time.Hour
+		r.must(r.Await(r.ctx, func() error {
+			state, err := observer.Lease().Query(r.ctx, route)
+			if err != nil || !state.Held {
+				t.Fatalf("after change %d: %+v, %v", change, state, err)
+			}
+			if state.TTLRemaining > least && relay.Answers() > 0 {
+				return nil
+			}
+			least = min(least, state.TTLRemaining)
+			return errors.New("the lease is not renewed yet")
+		}))
+	}
+}
