@@ -50,6 +50,7 @@ func Start(ctx context.Context, c *config.Config, options ...Option) (*Broker, e
 	}
 	if err != nil {
 		in.abort() // a start that fails logs only its reason (ST-07)
+		h.endQUIC()
 		h.vault.Close()
 		return nil, err
 	}
@@ -103,6 +104,7 @@ func (b *Broker) Close() {
 
 func (b *Broker) shutdown(ctx context.Context, why session.Farewell) {
 	b.instance.shutdown(ctx, why)
+	b.host.endQUIC()
 	b.host.vault.Close()
 	b.stopped.Do(func() { b.host.log.Info("stopped") })
 }

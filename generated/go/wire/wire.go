@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x109fc51836dcf677
+	SpecFingerprint uint64 = 0x985a647981a50785
 	HelloVersion           = 1
 )
 

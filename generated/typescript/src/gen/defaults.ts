@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x109fc51836dcf677n;
+export const specFingerprint = 0x985a647981a50785n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

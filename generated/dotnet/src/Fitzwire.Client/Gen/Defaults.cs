@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x109fc51836dcf677;
+    public const ulong SpecFingerprint = 0x985a647981a50785;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
