@@ -91,6 +91,7 @@ type Store struct {
 	done      uint64        // and of the last whose Done has returned
 	writing   clock.Instant // since when; clock.Never between writes
 	ending    bool
+	gatherer  gatherer
 	snapshots map[*Snapshot]clock.Instant
 	stalls    uint64 // that the metric has
 
@@ -108,6 +109,7 @@ func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(err
 	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
 	s.ended, s.files = make(chan struct{}), filestore.New(limits, c)
 	s.Divide(1, nil)
+	s.gatherer.begin(false)
 	s.Log = slog.New(slog.DiscardHandler)
 	s.Refuse("the store is being opened")
 	return s
@@ -245,8 +247,11 @@ func (s *Store) Submit(c Change) {
 	s.mu.Lock()
 	s.changes = append(s.changes, c)
 	s.submitted++
+	enough := len(s.changes) >= s.gatherer.expected
 	s.mu.Unlock()
-	s.work.Signal()
+	if enough {
+		s.work.Signal()
+	}
 }
 
 // Flush returns when all that was submitted is flushed. It is for operators, not for the turn of a family. Its only error is ErrEnded.
@@ -263,6 +268,7 @@ func (s *Store) run() {
 		s.mu.Lock()
 		s.done += uint64(len(group))
 		s.writing = clock.Never
+		s.gather()
 		for len(s.changes) == 0 && !s.ending {
 			s.work.Wait()
 		}
@@ -276,6 +282,7 @@ func (s *Store) run() {
 		if len(group) == 0 {
 			return
 		}
+		s.gatherer.noteAnswered(group)
 		clear(group)
 	}
 }
@@ -341,7 +348,7 @@ func (s *Store) apply(batches []Batch, flush bool) {
 	if flush = flush && s.unflushed > 0; !flush && len(batches) == 0 {
 		return
 	}
-	began := s.clock.Now()
+	began, onDisk := s.clock.Now(), time.Now()
 	changesFiles := ChangesFiles(batches)
 	if changesFiles {
 		s.countOwners(batches)
@@ -351,6 +358,7 @@ func (s *Store) apply(batches []Batch, flush bool) {
 		s.files.Changed()
 	}
 	if flush {
+		s.gatherer.took = time.Since(onDisk)
 		s.metrics.FlushSeconds.Observe(s.clock.Now().Sub(began).Seconds())
 		s.metrics.FlushBatches.Observe(float64(s.unflushed))
 		s.unflushed = 0

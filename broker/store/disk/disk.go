@@ -96,21 +96,19 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 
 // add appends the operations of the batches to b.
 func (e *engine) add(b *pebble.Batch, batches []store.Batch) (err error) {
-	for _, batch := range batches {
-		for _, op := range batch {
-			switch op.Verb {
-			case store.Set:
-				err = errors.Join(err, b.Set(op.Key, op.Value, nil))
-			case store.Delete:
-				if op.Frees > 0 {
-					err = errors.Join(err, b.DeleteSized(op.Key, op.Frees, nil))
-				} else {
-					err = errors.Join(err, b.Delete(op.Key, nil))
-				}
-			case store.DeleteRange:
-				e.ranges++
-				err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
+	for _, op := range inKeyOrder(batches) {
+		switch op.Verb {
+		case store.Set:
+			err = errors.Join(err, b.Set(op.Key, op.Value, nil))
+		case store.Delete:
+			if op.Frees > 0 {
+				err = errors.Join(err, b.DeleteSized(op.Key, op.Frees, nil))
+			} else {
+				err = errors.Join(err, b.Delete(op.Key, nil))
 			}
+		case store.DeleteRange:
+			e.ranges++
+			err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
 		}
 	}
 	return err
