@@ -498,7 +498,7 @@ bounds:
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
   lease_recent_grants_max:
-    {default: 1024, unit: "latest grants that are in no ordered map yet", scope: "family", chosen_by: local, reaction: defer,
+    {default: 16384, unit: "latest grants that are in no ordered map yet", scope: "family", chosen_by: local, reaction: defer,
      beyond: "the oldest is indexed",
      because: "a listing must index them first"}
   lease_list_page_max:

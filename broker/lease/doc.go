@@ -11,6 +11,7 @@
 //	waiters.go    lines, deferred replies, CANCEL
 //	fanout.go     SUBSCRIBE, UNSUBSCRIBE, NOTIFY, sliced fan-outs
 //	orders.go     the ordered maps, kept only while listings need them
+//	recent.go     the latest grants, which are in no map yet
 //	tree.go       the copy-on-write B-tree of one map
 //	builder.go    the sort that builds one in batches
 //	postponed.go  listings that wait for it

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
@@ -34,37 +33,46 @@ type order struct {
 type orders struct {
 	from [depth]*order // by the first segment; nil while no listing needs it
 
-	recent      [bounds.LeaseRecentGrantsMax]*lease // a ring; nil where a lease has ended
-	first, next uint64                              // of the places that are in use, counted without end
+	recent recentGrants // empty while there is no map
+	// catchingUp is set from when a listing finds more than a batch of recent grants until one is
+	// answered. New grants go straight into the maps meanwhile, so that they cannot hold it off.
+	catchingUp bool
 }
 
 func (v *orders) add(l *lease) {
-	if v.next-v.first == bounds.LeaseRecentGrantsMax {
-		v.fileOldest()
+	if v.from == [depth]*order{} {
+		return
 	}
-	l.place = uint16(v.next % bounds.LeaseRecentGrantsMax)
-	v.recent[l.place] = l
-	v.next++
+	if !v.catchingUp {
+		l = v.recent.push(l)
+	}
+	if l != nil {
+		v.file(l)
+	}
 }
 
-func (v *orders) fileOldest() {
-	place := v.first % bounds.LeaseRecentGrantsMax
-	if l := v.recent[place]; l != nil {
-		v.recent[place] = nil
-		for _, o := range v.from {
-			if o != nil {
-				o.tree.insert(l, &o.added)
-			}
+// file inserts a lease into every map.
+func (v *orders) file(l *lease) {
+	for _, o := range v.from {
+		if o != nil {
+			o.tree.insert(l, &o.added)
 		}
 	}
-	v.first++
 }
 
-func (v *orders) isRecent(l *lease) bool { return v.recent[l.place] == l }
+// fileRecent moves the n oldest of the recent grants into the maps, or all if there are fewer.
+func (v *orders) fileRecent(n int) {
+	for n > 0 && v.recent.held > 0 {
+		if l := v.recent.shift(); l != nil {
+			v.file(l)
+			n--
+		}
+	}
+}
 
 func (v *orders) remove(l *lease) {
-	if v.isRecent(l) {
-		v.recent[l.place] = nil
+	if v.recent.has(l) {
+		v.recent.remove(l)
 		return
 	}
 	for _, o := range v.from {
@@ -76,9 +84,8 @@ func (v *orders) remove(l *lease) {
 
 // complete returns the maps that are built, with every held lease in them.
 func (v *orders) complete() (trees inventory) {
-	for v.first < v.next {
-		v.fileOldest()
-	}
+	v.fileRecent(v.recent.held)
+	v.catchingUp = false
 	for first, o := range v.from {
 		if o != nil && o.builder == nil {
 			trees[first] = o.tree
@@ -88,9 +95,11 @@ func (v *orders) complete() (trees inventory) {
 }
 
 // needOrders keeps the orders of the masks until an instant, starts to build the missing ones, and
-// reports whether all are complete. A family with at most one batch of leases builds them at once.
+// reports whether they lack at most a batch of recent grants. A family with at most one batch of
+// leases builds them at once.
 func (f *family) needOrders(masks []pattern.Mask, until clock.Instant) (ready bool) {
-	ready = true
+	ready = f.orders.recent.held <= f.orderBatch
+	f.orders.catchingUp = f.orders.catchingUp || !ready
 	for i := range masks {
 		first := plans[masks[i].Wild].first
 		o := f.orders.from[first]
@@ -108,7 +117,8 @@ func (f *family) needOrders(masks []pattern.Mask, until clock.Instant) (ready bo
 	return ready
 }
 
-// buildOrder advances the first incomplete order by one batch.
+// buildOrder advances the first incomplete order by one batch, or else indexes a batch of the recent
+// grants that a listing waits for.
 func (f *family) buildOrder() {
 	for _, o := range f.orders.from {
 		if o != nil && o.builder != nil {
@@ -116,13 +126,16 @@ func (f *family) buildOrder() {
 			return
 		}
 	}
+	if f.orders.catchingUp {
+		f.orders.fileRecent(f.orderBatch)
+	}
 }
 
 func (f *family) advanceOrder(o *order) {
 	before := o.builder.sorted
 	done := o.builder.step(f.orderBatch, func(l *lease) {
-		// A recent grant is left to fileOldest: remove does not look for it in the trees.
-		if !l.ended.Load() && !f.orders.isRecent(l) {
+		// A recent grant is left to fileRecent: remove does not look for it in the trees.
+		if !l.ended.Load() && !f.orders.recent.has(l) {
 			o.tree.insert(l, &o.builder.inserted)
 		}
 	})
@@ -138,6 +151,9 @@ func (v *orders) dropIdle(now clock.Instant) {
 		if o != nil && o.dropAt <= now {
 			v.from[first] = nil
 		}
+	}
+	if v.from == [depth]*order{} {
+		*v = orders{}
 	}
 }
 

@@ -19,19 +19,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// fileRecent moves up to n of the latest grants into the orders, as that many more grants would.
-func (v *orders) fileRecent(n int) {
-	for ; n > 0 && v.first < v.next; n-- {
-		v.fileOldest()
-	}
-}
-
 // verifyOrders checks that each order has only held leases, and a complete one all but the latest grants.
 func (f *family) verifyOrders(t testing.TB) {
 	t.Helper()
 	filed := 0
 	for _, l := range f.leases {
-		if !f.orders.isRecent(l) {
+		if !f.orders.recent.has(l) {
 			filed++
 		}
 	}
@@ -40,7 +33,7 @@ func (f *family) verifyOrders(t testing.TB) {
 			continue
 		}
 		for _, l := range o.tree.from(nil) {
-			if f.leases[l.text] != l || f.orders.isRecent(l) {
+			if f.leases[l.text] != l || f.orders.recent.has(l) {
 				t.Fatalf("order %d has %s, which has ended or is a recent grant", first, l.text)
 			}
 		}
@@ -83,7 +76,6 @@ func largeFamily(t *testing.T, change ...func(*bounds.Limits)) (*harness, *fakeS
 	h.domain.orderBatch = 4
 	a := h.session("a")
 	a.fill(3)
-	h.family(1).orders.fileRecent(27)
 	return h, a
 }
 

@@ -47,11 +47,12 @@ func (g *grid) toggle(text string) {
 	}
 }
 
-// locks takes and releases more locks than the recent grants hold, so that they reach the trees.
+// locks takes and releases many locks, and lets the older half of them reach the trees.
 func (g *grid) locks(route func(int) string) {
-	const n = 2 * bounds.LeaseRecentGrantsMax
+	const n = 2048
 	for i := range 2 * n {
 		g.toggle(route(i % n))
+		g.f.orders.fileRecent(g.f.orders.recent.held - n/2)
 	}
 }
 

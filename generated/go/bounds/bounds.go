@@ -302,7 +302,7 @@ const (
 	// LeaseListPageDefault: items, per 410.
 	LeaseListPageDefault = 100
 	// LeaseRecentGrantsMax: latest grants that are in no ordered map yet, per family. Beyond it: the oldest is indexed.
-	LeaseRecentGrantsMax = 1024
+	LeaseRecentGrantsMax = 16384
 	// LeaseListPageMax: items, per 410. Beyond it: treated as 500.
 	LeaseListPageMax = 500
 	// LeaseListPageBytesMax: item bytes, per 410 reply. Beyond it: page ends, has_next 1.

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xca7fcaecbeb65faf
+	SpecFingerprint uint64 = 0x4cbf4d76e0770206
 	HelloVersion           = 1
 )
 

@@ -372,7 +372,7 @@ pub const LEASE_EXPIRY_SLICE_MAX: u64 = 1024;
 pub const LEASE_LIST_PAGE_DEFAULT: u64 = 100;
 
 /// Latest grants that are in no ordered map yet, per family.
-pub const LEASE_RECENT_GRANTS_MAX: u64 = 1024;
+pub const LEASE_RECENT_GRANTS_MAX: u64 = 16384;
 
 /// Items, per 410.
 pub const LEASE_LIST_PAGE_MAX: u64 = 500;

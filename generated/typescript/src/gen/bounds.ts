@@ -373,7 +373,7 @@ export const leaseExpirySliceMax = 1024;
 export const leaseListPageDefault = 100;
 
 /** Latest grants that are in no ordered map yet, per family. */
-export const leaseRecentGrantsMax = 1024;
+export const leaseRecentGrantsMax = 16384;
 
 /** Items, per 410. */
 export const leaseListPageMax = 500;

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xca7fcaecbeb65fafn;
+export const specFingerprint = 0x4cbf4d76e0770206n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -380,7 +380,7 @@ internal static class Bounds
     public const int LeaseListPageDefault = 100;
 
     /// <summary>Latest grants that are in no ordered map yet, per family.</summary>
-    public const int LeaseRecentGrantsMax = 1024;
+    public const int LeaseRecentGrantsMax = 16384;
 
     /// <summary>Items, per 410.</summary>
     public const int LeaseListPageMax = 500;

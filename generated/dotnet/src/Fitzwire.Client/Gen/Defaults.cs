@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xca7fcaecbeb65faf;
+    public const ulong SpecFingerprint = 0x4cbf4d76e0770206;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -376,7 +376,7 @@ LEASE_EXPIRY_SLICE_MAX: Final = 1024
 LEASE_LIST_PAGE_DEFAULT: Final = 100
 """Items, per 410."""
 
-LEASE_RECENT_GRANTS_MAX: Final = 1024
+LEASE_RECENT_GRANTS_MAX: Final = 16384
 """Latest grants that are in no ordered map yet, per family."""
 
 LEASE_LIST_PAGE_MAX: Final = 500
