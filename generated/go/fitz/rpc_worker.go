@@ -385,6 +385,7 @@ func (s *session) invoked(value []byte) error {
 	}
 	w := e.worker
 	e.running++
+	s.talkers++
 	r.ctx, r.cancel = context.WithCancel(w.life)
 	s.rpc().invocations[r.id] = r
 	go w.handle(e, r)
@@ -428,6 +429,7 @@ func (w *RPCWorker) handle(e *enlistment, r *RPCRequest) {
 		defer r.session.mu.Unlock()
 		r.finish(frames...)
 		e.running--
+		r.session.talkers--
 		e.settle()
 	}()
 	result, err = r.serve(w.handler)
@@ -469,6 +471,11 @@ func (s *session) frameBodyMax() int {
 	return int(min(cmp.Or(s.hello.Lifecycle.MaxFrameBytes, largest), largest)) - head
 }
 
+// encodeFrame returns the transport message of a frame of an answer.
+func encodeFrame(m *wire.RPCResponse) ([]byte, error) {
+	return encodeRecord(wire.TypeRPCResponse, m, wire.RPCResponseMinSize+len(m.Body))
+}
+
 // finish sends the last frames and 304 (P-38). The lock of the session is held.
 func (r *RPCRequest) finish(frames ...[]byte) {
 	s := r.session
@@ -477,7 +484,8 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 	}
 	for i, body := range frames {
 		frame := wire.RPCResponse{CallID: r.id, Sequence: r.sequence + uint64(i), Last: i == len(frames)-1, Body: body}
-		s.charge(appendControl(nil, wire.TypeRPCResponse, &frame))
+		message, _ := encodeFrame(&frame) // its size was checked
+		s.charge(message)
 	}
 	done := wire.RPCNote{Kind: wire.RPCNoteKindDone, Done: wire.RPCNoteDone{CallID: r.id}}
 	s.enqueue(appendControl(nil, wire.TypeRPCCancel, &wire.RPCCancel{Note: done}))
@@ -505,10 +513,9 @@ func (r *RPCRequest) sendFrame(m wire.RPCResponse) error {
 		return r.ctx.Err()
 	}
 	m.CallID, m.Sequence = r.id, r.sequence
-	value, err := m.AppendValue(nil)
+	message, err := encodeFrame(&m)
 	if err != nil {
 		return in(sdk.OpRPCSend, r.Route, invalid(err))
 	}
-	message := appendRecord(nil, wire.TypeRPCResponse, value)
 	return in(sdk.OpRPCSend, r.Route, r.session.send(r.ctx, message, func() { r.sequence++ }))
 }

@@ -56,6 +56,7 @@ type session struct {
 	watched           map[registrationID]*registration
 	states            []any // of the domains; see stateOf
 	listeners         int   // how many things besides registrations expect pushes
+	talkers           int   // unanswered calls and running handlers, which will soon send more
 	unfinished        int   // open transactions, and requests that wait for the window
 }
 
@@ -182,6 +183,18 @@ func (s *session) lifetime() string { return hex.EncodeToString(s.hello.Lifecycl
 
 func appendRecord(dst []byte, typ wire.MessageType, value []byte) []byte {
 	return codec.AppendRecord(dst, uint16(typ), value)
+}
+
+// encodeRecord returns a transport message of one record. It encodes the value in place, so that a body is copied
+// once. The size, which may be a guess, is that of the value.
+func encodeRecord(typ wire.MessageType, m sdk.Message, size int) ([]byte, error) {
+	head := codec.RecordHeaderSize(uint16(typ))
+	message, err := m.AppendValue(make([]byte, head, head+min(size, bounds.RecordValueMax)))
+	if err != nil {
+		return nil, err
+	}
+	codec.AppendRecordHeader(message[:0], uint16(typ), len(message)-head)
+	return message, nil
 }
 
 // appendControl appends a record that can always be written: its fields are numbers, or were checked.

@@ -165,7 +165,8 @@ func (s *session) writeLoop() {
 func (s *session) flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.out) == 1 && len(s.slots) > 1 {
+	const answerMessages = 2 // the last frame of a handler, and the note that it is done
+	if len(s.out) == 1 && len(s.slots) > 1 || len(s.out) <= answerMessages && s.talkers > 1 {
 		// The scheduler runs the writer right after the first of many ready callers. Let the others share its write.
 		s.mu.Unlock()
 		runtime.Gosched()

@@ -83,6 +83,10 @@ func isSocket(conn net.Conn) bool {
 // retainBytes is the largest buffer that is kept for the next message.
 const retainBytes = 128 << 10
 
+// busyReadBytes is the read buffer of a connection on which small messages have overrun the first one, so that several
+// share a system call. The blocks of transfers gain nothing from it: they would only be copied once more.
+const busyReadBytes = 64 << 10
+
 // receive reads a message into a buffer that grows with what has arrived, whatever length was declared (D-1).
 func receive(buf *bytes.Buffer, r io.Reader) ([]byte, error) {
 	if buf.Cap() > retainBytes {
@@ -122,6 +126,9 @@ func (t *tcpTransport) read() ([]byte, error) {
 	message, err := receive(&t.buf, io.LimitReader(t.in, length))
 	if err == nil && int64(len(message)) < length {
 		err = io.ErrUnexpectedEOF
+	}
+	if err == nil && length <= busyReadBytes/4 {
+		t.in = bufio.NewReaderSize(t.in, busyReadBytes) // which takes what the small reader still has; no change later
 	}
 	return message, err
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -153,7 +154,7 @@ func (r *RPCClient) run(
 	return err
 }
 
-// tracedCall returns the encoding of a call with the headers of Hooks.Inject, or nil if there are none, they do not fit,
+// tracedCall returns the transport message of a call with the headers of Hooks.Inject, or nil if there are none, they do not fit,
 // or the session's broker takes none (P-47).
 func (s *session) tracedCall(m wire.RPCCallRequest, added []header) []byte {
 	if len(added) == 0 || !s.has(wire.CapCallHeaders) {
@@ -162,10 +163,32 @@ func (s *session) tracedCall(m wire.RPCCallRequest, added []header) []byte {
 	limit := bounds.RPCRequestBodyMax - len(m.Route)
 	m.Headers, m.HasHeaders = mergeWithin(m.Headers, added, len(m.Body), limit, checkCallHeaders)
 	m.HasExt = m.HasExt || m.HasHeaders
-	if value, err := m.AppendValue(nil); err == nil && len(value) <= s.valueMax() {
-		return value
+	message, err := encodeCall(&m)
+	if err != nil || len(message)-codec.RecordHeaderSize(uint16(wire.TypeRPCCall)) > s.valueMax() {
+		return nil
 	}
-	return nil
+	return message
+}
+
+// encodeCall returns the transport message of a call.
+func encodeCall(m *wire.RPCCallRequest) ([]byte, error) {
+	const extensions = 96 // bytes of the budget and the files, at most
+	size := wire.RPCCallRequestMinSize + len(m.Route) + len(m.Body) + headersSize(m.Headers) + extensions
+	return encodeRecord(wire.TypeRPCCall, m, size)
+}
+
+// sessionFor returns the session for a call. A call that must wait for one is validated first, so that an invalid one
+// fails at once.
+func (c *engine) sessionFor(ctx context.Context, m *wire.RPCCallRequest) (*session, error) {
+	op := &sdk.RPCCallOperation
+	if s, _, _ := c.usable(); s != nil && op.Check(m.Route) == nil {
+		return s, nil
+	}
+	value, err := encode(op, m.Route, m)
+	if err != nil {
+		return nil, err
+	}
+	return c.ready(ctx, len(value), 0)
 }
 
 // checkCallHeaders reports headers that exceed the limits of a call.
@@ -226,12 +249,8 @@ func (r *RPCClient) send(
 ) (*session, error) {
 	c := r.engine
 	m.HasExt = due != never || m.HasAttachments || m.HasFiles || m.HasHeaders
-	value, err := encode(&sdk.RPCCallOperation, m.Route, m)
-	if err != nil {
-		return nil, err
-	}
 	for ctx.Err() == nil {
-		s, err := c.ready(ctx, len(value), 0)
+		s, err := c.sessionFor(ctx, m)
 		if err != nil {
 			return nil, err
 		}
@@ -247,12 +266,13 @@ func (r *RPCClient) send(
 		s.endIfSilent(now)
 		left := min(max(due-now, 0), bounds.RPCBudgetMsMax*time.Millisecond)
 		m.CallID, m.Ext.Budget = call.id, uint32((left + time.Millisecond - 1).Milliseconds())
-		if traced := s.tracedCall(*m, added); traced != nil {
-			value = traced
-		} else {
-			value, _ = m.AppendValue(value[:0]) // was checked
+		message := s.tracedCall(*m, added)
+		if message == nil {
+			if message, err = encodeCall(m); err != nil {
+				return nil, invalid(err)
+			}
 		}
-		err = s.send(ctx, appendRecord(nil, wire.TypeRPCCall, value), func() { s.beginCall(call) })
+		err = s.send(ctx, message, func() { s.beginCall(call) })
 		if err == nil || !isUnsent(err) {
 			return s, err
 		}
@@ -308,6 +328,7 @@ func (s *session) cancelCall(call *outgoing, why error) {
 func (s *session) beginCall(call *outgoing) {
 	s.rpc().calls[call.id] = call
 	s.listeners++
+	s.talkers++
 }
 
 // endCall ends a call behind the frames that it has. The lock is held.
@@ -315,6 +336,7 @@ func (s *session) endCall(call *outgoing, err error) {
 	call.over, call.err = true, err
 	delete(s.rpc().calls, call.id)
 	s.listeners--
+	s.talkers--
 	notify(call.wake)
 	s.settle()
 }
