@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 
@@ -17,6 +18,7 @@ type conn struct {
 	socket net.Conn
 	in     *bufio.Reader
 	out    []byte
+	jwt    string
 	err    error // of a request that could not be encoded
 }
 
@@ -27,7 +29,11 @@ func (b *bench) dial(s *server) (*conn, error) {
 	}
 	b.cleanup(func() { _ = socket.Close() })
 	context.AfterFunc(b.ctx, func() { _ = socket.Close() }) // interrupts a read
-	return &conn{socket: socket, in: bufio.NewReaderSize(socket, readBuffer)}, nil
+	stream := socket
+	if s.tls != nil {
+		stream = tls.Client(socket, s.tls)
+	}
+	return &conn{socket: stream, in: bufio.NewReaderSize(stream, readBuffer), jwt: s.jwt}, nil
 }
 
 func (c *conn) flush() error {

@@ -39,7 +39,7 @@ func (b *bench) dialFitz(s *server) (*fitzConn, error) {
 // greetFitz negotiates a session on a new connection.
 func greetFitz(raw *conn) (*fitzConn, error) {
 	c := newFitzConn(raw)
-	c.put(wire.TypeConnect, nil, nil)
+	c.put(wire.TypeConnect, []byte(raw.jwt), nil)
 	if err := c.flush(); err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// The usual lock of Redis: only its owner may end or extend it.
+// The usual lock of an older Redis: only its owner may end or extend it.
 const (
 	releaseSource = `if redis.call("get",KEYS[1])==ARGV[1] then return redis.call("del",KEYS[1]) else return 0 end`
 	renewSource   = `if redis.call("get",KEYS[1])==ARGV[1] then return redis.call("pexpire",KEYS[1],ARGV[2]) else return 0 end`
@@ -20,14 +20,21 @@ var (
 	renewScript   = redis.NewScript(renewSource)
 )
 
-type redisConn struct{ *conn }
+type redisConn struct {
+	*conn
+	scripts bool // the server releases and renews a lock only with a script
+}
 
 func (b *bench) dialRedis(s *server) (redisConn, error) {
 	raw, err := b.dial(s)
 	if err != nil {
 		return redisConn{}, err
 	}
-	c := redisConn{raw}
+	version, err := installedRedis()
+	c := redisConn{raw, version.NeedsScripts()}
+	if err != nil || !c.scripts {
+		return c, err
+	}
 	return c, errors.Join(c.load(releaseSource), c.load(renewSource))
 }
 
@@ -86,19 +93,23 @@ func (c redisConn) put(encoded string, args ...string) {
 func (c redisConn) request(v verb, l *lease) {
 	var digits [20]byte
 	ms := string(strconv.AppendUint(digits[:0], 1000*l.seconds, 10))
-	switch v {
-	case acquire:
+	switch {
+	case v == acquire:
 		c.put("*6\r\n$3\r\nSET\r\n", l.route, owner)
 		c.put("$2\r\nNX\r\n$2\r\nPX\r\n", ms)
-	case renew:
+	case v == renew && c.scripts:
 		c.put("*6\r\n$7\r\nEVALSHA\r\n", renewScript.Hash(), "1", l.route, owner, ms)
-	case release:
+	case v == renew:
+		c.put("*7\r\n$3\r\nSET\r\n", l.route, owner, "IFEQ", owner, "PX", ms)
+	case c.scripts:
 		c.put("*5\r\n$7\r\nEVALSHA\r\n", releaseScript.Hash(), "1", l.route, owner)
+	default:
+		c.put("*4\r\n$5\r\nDELEX\r\n", l.route, "IFEQ", owner)
 	}
 }
 
 func (c redisConn) reply(v verb, _ *lease) error {
-	if v == acquire {
+	if v == acquire || v == renew && !c.scripts {
 		return c.expectLine("+OK\r\n")
 	}
 	return c.expectLine(":1\r\n")

@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	github.com/fitzwire/fitz v0.0.0
 	github.com/google/pprof v0.0.0-20260402051712-545e8a4df936
+	github.com/hanwen/go-fuse/v2 v2.12.1
 	github.com/nats-io/nats-server/v2 v2.14.5
 	github.com/nats-io/nats.go v1.53.1
 	github.com/prometheus/client_golang v1.23.2

@@ -23,7 +23,7 @@ func TestOrder(t *testing.T) {
 }
 
 func TestChoose(t *testing.T) {
-	if got, err := choose("pair*,curves", rowNames()); err != nil || len(got) != 4 {
+	if got, err := choose("pair*,curves", rowNames()); err != nil || len(got) != 3 {
 		t.Error(got, err)
 	}
 	if _, err := choose("pair,typo", rowNames()); err == nil {
@@ -91,24 +91,51 @@ func TestWrongRepliesAreErrors(t *testing.T) {
 	sent := newLedger()
 	body := record(sent.add())
 	for want, err := range map[string]error{
-		"$-1":              redisConn{reading("$-1\r\n")}.reply(acquire, nil),
-		":0":               redisConn{reading(":0\r\n")}.reply(release, nil),
+		"$-1":              redisConn{conn: reading("$-1\r\n")}.reply(acquire, nil),
+		":0":               redisConn{conn: reading(":0\r\n")}.reply(release, nil),
 		"refused":          readingFitz(wire.TypeLeaseRenew, wire.AppendCoded(nil, wire.CodeLeaseExpired, "")).reply(renew, nil),
 		"no new grant":     readingFitz(wire.TypeLeaseAcquire, again).reply(acquire, new(lease)),
 		"of type":          changes(readingFitz(wire.TypeSubEnded, nil))(),
 		"after revision":   changes(readingFitz(wire.TypeLeaseChanged, make([]byte, wire.LeaseChangedMinSize)))(),
 		"in place of 1":    inOrder(gap)(),
 		"type 101 refused": refusedCommit.settle(),
-		"want \"1-1\"":     redisConn{reading("$3\r\n1-2\r\n")}.expectBulk(entryID(1)),
+		"want \"1-1\"":     redisConn{conn: reading("$3\r\n1-2\r\n")}.expectBulk(entryID(1)),
 		"behind sequence":  readingJetStream(`{"error":{"code":503},"stream":"a","seq":0}`).stored(),
 		"record 8":         readingJetStream(string(record(7))).expect(8),
 		"want a message":   (&jetConn{natsConn: natsConn{reading("-ERR 'Slow Consumer'\r\n")}}).stored(),
 		"is rejected":      expectCommitted(rejection),
-		"want an entry ID": redisConn{reading("-ERR no\r\n")}.expectEntryID(),
+		"want an entry ID": redisConn{conn: reading("-ERR no\r\n")}.expectEntryID(),
 		"twice":            errors.Join(sent.remove(body), sent.remove(body)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestRedisLocksWithItsBestCommands(t *testing.T) {
+	for version, want := range map[redisVersion]string{
+		"7.0.15": "EVALSHA", "8.2.1": "EVALSHA", "not installed": "EVALSHA", "8.4.0": "IFEQ", "8.10.0": "IFEQ", "10.0.0": "IFEQ",
+	} {
+		for _, v := range []verb{renew, release} {
+			c := redisConn{new(conn), version.NeedsScripts()}
+			if c.request(v, &lease{route: "r", seconds: 1}); !strings.Contains(string(c.out), want) {
+				t.Errorf("Redis %s gets %q", version, c.out)
+			}
+		}
+	}
+}
+
+func TestPageSaysWhenTheLeasesMetAnOldRedis(t *testing.T) {
+	current := facts{Versions: map[string]string{"Redis": "8.8.0"}}
+	old := rerun{[]string{"pair-64"}, facts{Versions: map[string]string{"Redis": "7.0.15"}}}
+	for want, rep := range map[string]*report{
+		"Redis 8.8.0 releases with `DELEX IFEQ`": {facts: current},
+		"This run had only Redis 7.0.15":         {facts: current, Reruns: []rerun{old}},
+	} {
+		var page strings.Builder
+		if err := pages[0].Execute(&page, rep); err != nil || !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q: %v", want, err)
 		}
 	}
 }

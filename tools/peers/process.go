@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"slices"
@@ -59,6 +58,7 @@ func outerCores() (string, error) {
 // A server is a process on the servers' core. A client program has the same form.
 type server struct {
 	addresses
+	credentials
 	pid      int
 	commands *json.Encoder
 	answers  *json.Decoder
@@ -101,14 +101,17 @@ func (b *bench) start(kind string) (*server, error) {
 
 // startIn runs Redis, fitzd, or this program as one of the embedded servers.
 func (b *bench) startIn(kind, dir string) (*server, error) {
-	if kind, flushes := strings.CutPrefix(kind, flushing); kind == redisServer {
-		return b.startRedis(dir, flushes)
+	plain, secure := strings.CutPrefix(kind, secured)
+	if plain, flushes := strings.CutPrefix(plain, flushing); plain == redisServer {
+		return b.startRedis(dir, flushes, secure)
 	}
 	switch {
 	case kind == oneProcServer:
 		return b.startFitzd(dir, append([]string{"env", "GOMAXPROCS=1", b.fitzd}, singleArgs...)...)
 	case kind == fitzServer && b.broker != "":
 		return b.startFitzd(dir, append([]string{b.broker}, singleArgs...)...)
+	case kind == secured+fitzServer && b.broker != "":
+		return b.startFitzd(dir, slices.Concat([]string{b.broker}, singleArgs, secureFitzArgs(dir))...)
 	case kind == replicated+fitzServer && b.broker != "":
 		return b.startNode(dir)
 	}
@@ -135,35 +138,6 @@ func on(kind string, f func(*bench, *server) (*load, error)) setup {
 		}
 		return f(b, s)
 	}
-}
-
-var errNoRedis = fmt.Errorf("%w: redis-server (Debian: apt-get install redis-server)", errMissing)
-
-func (b *bench) startRedis(dir string, flushes bool) (*server, error) {
-	if _, err := exec.LookPath(redisServer); err != nil {
-		return nil, errNoRedis
-	}
-	free, err := net.Listen("tcp", anyPort) // to Redis port 0 means no TCP
-	if err != nil {
-		return nil, err
-	}
-	address := free.Addr().(*net.TCPAddr)
-	if err := free.Close(); err != nil {
-		return nil, err
-	}
-	args := []string{redisServer, "--bind", loopback, "--port", fmt.Sprint(address.Port), "--save", ""}
-	if flushes { // a rewrite would be a further process, whose time no clock here sees
-		args = append(args, "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0")
-	}
-	s, err := b.spawn(dir, args...)
-	if err != nil {
-		return nil, err
-	}
-	s.Address = address.String()
-	return s, await("redis-server to listen", func() (bool, error) {
-		_, err := b.dial(s)
-		return err == nil, b.ctx.Err()
-	})
 }
 
 // ask sends a command to an embedded server, or a task to a program, and returns its answer.

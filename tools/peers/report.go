@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -313,11 +312,8 @@ func versions() (map[string]string, error) {
 			all[name] = module.Version
 		}
 	}
-	text, err := exec.Command(redisServer, "--version").Output()
-	if errors.Is(err, exec.ErrNotFound) {
-		text, err = []byte("not installed"), nil
-	}
-	all["Redis"], _, _ = strings.Cut(strings.TrimPrefix(string(text), "Redis server v="), " sha=")
+	redis, err := installedRedis()
+	all["Redis"] = string(redis)
 	return all, err
 }
 

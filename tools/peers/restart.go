@@ -91,7 +91,7 @@ func (r *restart) measure(b *bench) error {
 
 // findAgain reads the last value, the last record and the first message.
 func (b *bench) findAgain(s *server, written int) error {
-	get, getErr := getFitz(b, s, stockName)
+	get, getErr := readKeyFitz(b, s, stockName)
 	c, err := b.dialFitz(s)
 	if err := errors.Join(getErr, err); err != nil {
 		return err

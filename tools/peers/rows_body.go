@@ -50,10 +50,15 @@ func expectSame(got, want []byte) error {
 }
 
 type (
-	// A trip stores one body and reads one, through the system's Go SDK. A queue ignores the key.
+	// A trip sends one body and receives one, through the system's Go SDK. Only KV uses the key.
 	trip       func(key string, body []byte) error
 	tripDialer func(*bench, *server) (trip, error)
 )
+
+var bodySizes = []struct {
+	name  string
+	bytes int
+}{{"4k", 4000}, {"100k", 100_000}, {"1m", megabyte}}
 
 func bodyRows() (rows []row) {
 	for _, domain := range []struct {
@@ -63,10 +68,7 @@ func bodyRows() (rows []row) {
 		{"queue", "send, receive and complete", queueTripFitz, queueTripRedis, queueTripJetStream},
 		{"kv", "put and get", keyTripFitz, keyTripRedis, keyTripJetStream},
 	} {
-		for _, size := range []struct {
-			name  string
-			bytes int
-		}{{"4k", 4000}, {"100k", 100_000}, {"1m", megabyte}} {
+		for _, size := range bodySizes {
 			name := "body-" + domain.name + "-" + size.name
 			work := fmt.Sprintf("Go SDK, %s %sB, %d at once", domain.work, count(float64(size.bytes)), bodyWorkers)
 			rows = append(rows, row{

@@ -45,7 +45,10 @@ func clusterRows() []row {
 	}
 }
 
-func atLeader(of system) setup {
+func atLeader(of system) setup { return atMember(of, 0, writing(of.dial, crowd, 1)) }
+
+// atMember connects the clients to the member that many places after the leader. The CPU time is that member's.
+func atMember(of system, after int, prepare loader) setup {
 	return func(b *bench) (*load, error) {
 		t, err := b.newTrio(of)
 		if err != nil {
@@ -55,7 +58,7 @@ func atLeader(of system) setup {
 		if err != nil {
 			return nil, err
 		}
-		return writing(of.dial, crowd, 1)(b, t.servers[leader])
+		return prepare(b, t.servers[(leader+after)%members])
 	}
 }
 

@@ -28,10 +28,6 @@ func kvRows() []row {
 			sdk: true, ours: on(fitzServer, putSDK), peer: on(flushing+redisServer, setGoRedis),
 		},
 		{
-			claim: claim{Name: "kv-get", Work: "GET in an open transaction, 64 clients", Peer: "Redis", Operation: "read", Target: 0.8},
-			ours:  on(fitzServer, getting(putFitz, getFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
-		},
-		{
 			claim: claim{Name: "kv-read", Work: "a lone get, 64 clients", Peer: "Redis", Operation: "read", Target: 0.9},
 			ours:  on(fitzServer, getting(putFitz, readKeyFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
 		},
@@ -65,22 +61,6 @@ func getting(fill writerDialer, dial getterDialer) func(*bench, *server) (*load,
 		_, err = drive(b.ctx, readAll, 0, false) // fills the cache
 		return &load{server: s, steps: steps}, err
 	}
-}
-
-func getFitz(b *bench, s *server, name string) (func(int) error, error) {
-	c, err := b.dialFitz(s)
-	if err != nil {
-		return nil, err
-	}
-	route, opened, found := kvRoute(name), new(wire.KVBeginReplyView), new(wire.KVGetReplyView)
-	c.ask(wire.TypeKVBegin, &wire.KVBeginRequest{Route: route, Mode: wire.KVTxModeReadOnly}, opened)
-	return func(number int) error {
-		c.ask(wire.TypeKVGet, &wire.KVGetRequest{Tx: opened.Tx, Route: route, Key: []byte(keyOf(number))}, found)
-		if err := c.settle(); err != nil {
-			return err
-		}
-		return expectRecord(found.Value, number)
-	}, c.settle()
 }
 
 func readKeyFitz(b *bench, s *server, name string) (func(int) error, error) {

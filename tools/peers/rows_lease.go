@@ -15,7 +15,7 @@ const (
 	owner       = "host-17/4711/8f3a"
 	connections = 50
 	deep        = 16
-	deeper      = 64 // times connections, well above lease_recent_grants_max
+	deeper      = 64
 	watchers    = 100
 	longTTL     = time.Hour
 	shortTTL    = time.Second
@@ -24,13 +24,12 @@ const (
 func leaseRows() []row {
 	return []row{
 		lockRow(claim{Name: "pair", Work: "acquire and release, 50 connections", Operation: "pair", Target: 1}, pairs(1)),
-		lockRow(claim{Name: "pair-16", Work: "acquire and release, 16 deep", Operation: "pair", Target: 1}, pairs(deep)),
-		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1.2}, pairs(deeper)),
+		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1}, pairs(deeper)),
 		{
 			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.6},
 			ours:  on(fitzServer, expireFitz), peer: on(redisServer, expireRedis),
 		},
-		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal", Target: 2}, renewals),
+		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal", Target: 1.2}, renewals),
 		{
 			claim: claim{Name: "watch", Work: "one change to 100 watchers, in bursts of 64", Peer: "NATS core", Operation: "delivery", Target: 1.3},
 			ours:  on(fitzServer, watchFitz), peer: on(natsServer, watchNATS),

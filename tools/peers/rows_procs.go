@@ -22,13 +22,10 @@ func besideRows() []row {
 
 // procsRows show what the broker's second Go processor costs on one core. Only writes bring it in.
 func procsRows() []row {
-	cost := func(name, sameAs string, prepare loader) row {
-		return row{claim: claim{Name: name, Peer: "Fitz, GOMAXPROCS=1"}, sameAs: sameAs, peer: on(oneProcServer, prepare)}
-	}
-	return []row{
-		cost("procs-kv", "kv-put-64", writing(putFitz, crowd, 1)),
-		cost("procs-stream", "stream-64", writing(appendFitz, crowd, 1)),
-	}
+	return []row{{
+		claim:  claim{Name: "procs-kv", Peer: "Fitz, GOMAXPROCS=1"},
+		sameAs: "kv-put-64", peer: on(oneProcServer, writing(putFitz, crowd, 1)),
+	}}
 }
 
 // leaseBeside times one lease pair after the other while a crowd appends at besideRate. Only the

@@ -2,11 +2,16 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strconv"
 
+	"github.com/nats-io/nats.go"
+
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -21,10 +26,54 @@ func rpcRows() []row {
 		c.Peer, c.Operation = "NATS request and reply", "call"
 		return row{claim: c, ours: on(fitzServer, calling(fitzWorker, fitzCaller, callers)), peer: on(natsServer, calling(natsWorker, natsCaller, callers))}
 	}
-	return []row{
+	rows := []row{
 		calls(claim{Name: "call-serial", Work: "serial call through 2 workers", Timed: true, Target: 1.25}, 1),
 		calls(claim{Name: "call-50", Work: "50 callers, 2 workers", Target: 1}, 50),
 	}
+	for _, size := range bodySizes {
+		work := fmt.Sprintf("Go SDK, echo %sB, %d at once", count(float64(size.bytes)), bodyWorkers)
+		rows = append(rows, row{
+			claim: claim{Name: "body-call-" + size.name, Work: work, Peer: "nats.go", Operation: "call", Target: 1},
+			sdk:   true, ours: on(fitzServer, tripping(callTripFitz, size.bytes)), peer: on(natsServer, tripping(callTripNATS, size.bytes)),
+		})
+	}
+	return rows
+}
+
+func callTripFitz(b *bench, s *server) (trip, error) {
+	worker, workerErr := b.connectSDK(s)
+	caller, err := b.connectSDK(s)
+	if err := errors.Join(workerErr, err); err != nil {
+		return nil, err
+	}
+	echo := func(_ context.Context, r *fitz.RPCRequest) ([]byte, error) { return r.Body, nil }
+	_, err = worker.RPC().Serve(b.ctx, callRoute, echo, &fitz.ServeOptions{Concurrency: bodyWorkers})
+	return func(_ string, body []byte) error {
+		got, err := caller.RPC().Call(b.ctx, callRoute, body, nil)
+		if err != nil {
+			return err
+		}
+		return expectSame(got, body)
+	}, err
+}
+
+func callTripNATS(b *bench, s *server) (trip, error) {
+	worker, workerErr := b.connectJetStream(s)
+	caller, err := b.connectJetStream(s)
+	if err := errors.Join(workerErr, err); err != nil {
+		return nil, err
+	}
+	subject := subjectOf(callRoute)
+	_, err = worker.Conn().QueueSubscribe(subject, workerGroup, func(m *nats.Msg) {
+		_ = m.Respond(m.Data) // if it fails, the call times out
+	})
+	return func(_ string, body []byte) error {
+		m, err := caller.Conn().Request(subject, body, answerTimeout)
+		if err != nil {
+			return err
+		}
+		return expectSame(m.Data, body)
+	}, errors.Join(err, worker.Conn().Flush())
 }
 
 type (

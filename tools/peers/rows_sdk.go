@@ -60,13 +60,18 @@ func pairSDK(b *bench, s *server) (*load, error) {
 func pairGoRedis(b *bench, s *server) (*load, error) {
 	client := redis.NewClient(&redis.Options{Addr: s.Address})
 	b.cleanup(func() { _ = client.Close() })
+	version, err := installedRedis()
+	release := func() *redis.Cmd { return client.Do(b.ctx, "DELEX", sdkRoute, "IFEQ", owner) }
+	if version.NeedsScripts() {
+		release = func() *redis.Cmd { return releaseScript.Run(b.ctx, client, []string{sdkRoute}, owner) }
+	}
 	return serial(s, func() (int, error) {
 		if err := client.SetArgs(b.ctx, sdkRoute, owner, redis.SetArgs{Mode: "NX", TTL: longTTL}).Err(); err != nil {
 			return 0, err
 		}
-		deleted, err := releaseScript.Run(b.ctx, client, []string{sdkRoute}, owner).Int()
+		deleted, err := release().Int()
 		return 1, errors.Join(err, expectCount("deleted keys", deleted, 1))
-	}), nil
+	}), err
 }
 
 func expectCount(what string, got, want int) error {

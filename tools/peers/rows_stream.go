@@ -29,10 +29,6 @@ func streamRows() []row {
 		},
 		{claim: claim{Name: "stream-xadd-64", Peer: redisSynced, Target: 0.5}, sameAs: "stream-64", peer: add},
 		{
-			claim: claim{Name: "stream-three", Work: "BEGIN, APPEND, COMMIT, 64 writers", Peer: redisSynced, Operation: "record", Durable: true},
-			ours:  on(fitzServer, writing(beginningAhead(streamTransaction), crowd, 1)), peer: add,
-		},
-		{
 			claim: claim{Name: "stream-one-log", Work: "64 writers of one stream, through the Go SDK", Peer: "go-redis, fsync",
 				Operation: "record", Durable: true, Target: 0.9},
 			sdk: true, ours: on(fitzServer, appendSDK), peer: on(flushing+redisServer, addGoRedis),

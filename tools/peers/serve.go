@@ -97,6 +97,10 @@ func listen(kind, dir string) (addresses, error) {
 	switch kind {
 	case fitzServer:
 		return listenFitz(dir)
+	case secured + fitzServer:
+		return listenFitz(dir, secureFitzArgs(dir)...)
+	case slowDiskServer:
+		return addresses{}, serveSlowDisk(dir)
 	case largeServer:
 		return listenLarge(dir)
 	case echoServer:

@@ -14,13 +14,18 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 45 minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 50 minutes); arguments after -- go to tools/peers
     env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:
       - go -C tools/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
-      - .task/bin/peers {{.CLI_ARGS}}
+      - |
+        redis="{{.ROOT_DIR}}/.task/servers/redis-8.8"
+        if [ ! -x "$redis/bin/redis-server" ] && command -v micromamba >/dev/null; then
+          micromamba create -y -q -p "$redis" -c conda-forge redis-server=8.8
+        fi
+        PATH="$redis/bin:$PATH" .task/bin/peers {{.CLI_ARGS}}
 
   bench:connectors:
     desc: Benchmark each connector beside its two ends alone (about 3 minutes); -- -scale 0.1 shortens it
