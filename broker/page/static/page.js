@@ -1492,7 +1492,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xca7fcaecbeb65fafn;
+var specFingerprint = 0x4cbf4d76e0770206n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -160,7 +160,6 @@ export class Call implements Outgoing {
   async #send(body: Uint8Array, files: Files, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
     const window = windowOf(this.#engine);
-    const { length } = this.#message(body, files);
     const attempt = (): boolean => {
       const session = window.vacant();
       if (session === undefined) return false;
@@ -172,6 +171,7 @@ export class Call implements Outgoing {
       return true;
     };
     if (attempt()) return;
+    const { length } = this.#message(body, files); // an invalid call fails before it waits
     await window.wait(length, attempt, signal, this.#leftMs);
   }
 

@@ -186,8 +186,8 @@ class Calling:
             self._sent = True
             return True
 
-        size = len(self._message(body, files))  # which checks route and body first
         if not attempt():
+            size = len(self._message(body, files))  # an invalid call fails before it waits
             await window.wait(size, attempt, max(self._due - self._engine.clock.now(), 0))
 
     async def _write(self, body: bytes, payloads: list[Payload]) -> None:
