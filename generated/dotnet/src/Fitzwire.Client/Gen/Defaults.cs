@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x985a647981a50785;
+    public const ulong SpecFingerprint = 0x7b596c834190b343;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
