@@ -1577,6 +1577,7 @@ function parseAddress(text) {
     throw invalid("address: not a URL");
   }
   if (url.protocol === "unix:") return parseSocket(url);
+  if (url.protocol === "quic:") throw invalid(`address: this SDK has no QUIC; use ${scheme}s:// or wss://`);
   const kind = schemes[url.protocol];
   if (kind === void 0) {
     throw invalid(`address: the scheme must be ${scheme}, tcp, ws or unix, or with TLS ${scheme}s, tls or wss`);

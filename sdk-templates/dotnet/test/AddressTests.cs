@@ -28,6 +28,8 @@ public sealed class AddressTests
     [InlineData($"ws://{Pin}a", "a pinned key needs TLS")]
     [InlineData("fitzs://sha256:abc@a", "64 hex digits")]
     [InlineData("fitzs://user:secret@a", "only scheme, host, port")]
+    [InlineData("quic://a:1", "has no QUIC")]
+    [InlineData($"fitzs://a, QUIC://{Pin}b", "has no QUIC")]
     public void ABadAddressIsRejected(string url, string expected) => Assert.Contains(
         expected, Assert.Throws<ConfigException>(() => Address.ParseList(url)).Text, StringComparison.Ordinal);
 

@@ -45,6 +45,8 @@ def path() -> Iterator[Path]:
         ("fitzs://sha256:abc@h", "64 hex digits"),
         (f"ws://{PIN}h", "needs TLS"),
         (f"unix://{PIN}/a", "needs TLS"),
+        ("quic://h:1", "has no QUIC"),
+        (f"fitzs://a, QUIC://{PIN}h", "has no QUIC"),
         (f"fitzs://{PIN}h", "dial cannot check a pinned key"),
     ],
 )

@@ -34,6 +34,8 @@ test('a bad address names its cause', async () => {
     ['fitzs://sha256:abc@h', /64 hex digits/],
     [`ws://${pin}h`, /needs TLS/],
     [`unix://${pin}/a`, /needs TLS/],
+    ['quic://h:1', /has no QUIC/],
+    [`fitzs://a, QUIC://${pin}h`, /has no QUIC/],
   ] as const) {
     await assert.rejects(connect(url), { code: 'config.invalid', message }, url);
   }

@@ -17,8 +17,8 @@ use std::time::Duration;
 use super::address::Address;
 use super::engine::Engine;
 use super::session::{Purpose, Session};
-use super::transport::Dialer;
-use crate::base::error::{Error, failure};
+use super::transport::{Dialer, framed, refused};
+use crate::base::error::Error;
 use crate::base::mutex::lock;
 use crate::generated::errors::Code;
 
@@ -50,7 +50,19 @@ pub(crate) enum Credential {
 
 /// The targets of one attempt that have failed, by name.
 #[derive(Default)]
-pub(crate) struct Failures(Vec<(String, Error)>);
+pub(crate) struct Failures(Mutex<Vec<(String, Error)>>);
+
+/// Records a failure for a target if its dial is abandoned, as at the connect timeout.
+struct Dialling<'a> {
+    failures: &'a Failures,
+    unanswered: Option<(SocketAddr, Error)>,
+}
+
+impl Drop for Dialling<'_> {
+    fn drop(&mut self) {
+        lock(&self.failures.0).extend(self.unanswered.take().map(|(ip, error)| (ip.to_string(), error)));
+    }
+}
 
 enum Progress {
     Resolved(Vec<SocketAddr>),
@@ -76,14 +88,24 @@ impl Targets {
 
     /// Opens a session at the first target that answers, beginning after the target of the latest session. A session
     /// for transfers begins with that target instead, and does not count as the latest. A ticket goes to no other.
+    /// While the main session is on QUIC, a session for transfers is a stream of its connection (T-55).
     pub async fn open(
         &self,
         engine: &Arc<Engine>,
         purpose: Purpose,
         credential: Credential,
         token: &str,
-        failures: &mut Failures,
+        failures: &Failures,
     ) -> Result<Arc<Session>, Error> {
+        if purpose == Purpose::Transfers
+            && let Some(main) = engine.latest()
+            && let Some(open_stream) = &main.open_stream
+        {
+            if main.is_over() {
+                return Err(refused("the main session has ended"));
+            }
+            return Session::open(engine, purpose, framed(open_stream().await?, &engine.options), token).await;
+        }
         let dialers = self.addresses.iter().map(|address| Dialer::new(address, &engine.options));
         let dialers = dialers.collect::<Result<Vec<_>, _>>()?;
         let latest = *lock(&self.latest);
@@ -97,7 +119,8 @@ impl Targets {
                 if running.len() == RUNNING_MAX {
                     drop(running.remove(0));
                 }
-                running.push((target, Box::pin(advance(engine, purpose, &dialers[target.member], target.ip, token))));
+                let dialer = &dialers[target.member];
+                running.push((target, Box::pin(advance(engine, purpose, dialer, target.ip, token, failures))));
             }
             if running.is_empty() {
                 return Err(failures.error());
@@ -118,7 +141,7 @@ impl Targets {
                 Err(error) if matches!(error.code(), Code::AuthRejected | Code::ConfigInvalid) => return Err(error),
                 Err(error) => {
                     let name = target.ip.map_or_else(|| self.addresses[target.member].server(), |ip| ip.to_string());
-                    failures.0.push((name, error));
+                    lock(&failures.0).push((name, error));
                 }
             }
         }
@@ -149,18 +172,20 @@ async fn advance(
     dialer: &Dialer<'_>,
     ip: Option<SocketAddr>,
     token: &str,
+    failures: &Failures,
 ) -> Result<Progress, Error> {
     if ip.is_none() && dialer.has_name() {
         return dialer.resolve().await.map(Progress::Resolved);
     }
-    let opened = async { Session::open(engine, purpose, dialer.dial(ip).await?, token).await };
+    let mut dialling = Dialling { failures, unanswered: ip.zip(dialer.unanswered()) };
+    let transport = dialer.dial(engine, ip).await;
+    dialling.unanswered = None;
+    let opened = async { Session::open(engine, purpose, transport?, token).await };
     opened.await.map(Progress::Opened).map_err(|error| {
         if error.code() != Code::ConnLost {
             return error;
         }
-        let causes = "a listener with TLS, no broker behind a proxy, another service at this port, or a broker \
-                      older than this SDK";
-        failure(Code::ConnRefused, format!("{causes}: {}", error.text())).because(error)
+        refused(format!("{}: {}", dialer.causes_of_loss(), error.text())).because(error)
     })
 }
 
@@ -179,16 +204,17 @@ async fn first(running: &mut Vec<Running<'_>>) -> (Target, Result<Progress, Erro
 
 impl Failures {
     /// Returns `TARGET: cause` for each failure.
-    pub(super) fn causes(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|(name, error)| format!("{name}: {}", error.text()))
+    pub(super) fn causes(&self) -> Vec<String> {
+        lock(&self.0).iter().map(|(name, error)| format!("{name}: {}", error.text())).collect()
     }
 
     /// Returns the error of an attempt in which every target has failed.
     fn error(&self) -> Error {
-        let decisive = self.0.iter().find(|(_, error)| self.0.len() == 1 || error.code() == Code::ConnUnsupported);
+        let all = lock(&self.0).clone();
+        let decisive = all.iter().find(|(_, error)| all.len() == 1 || error.code() == Code::ConnUnsupported);
         match decisive {
             Some((_, error)) => error.clone(),
-            None => failure(Code::ConnRefused, self.causes().collect::<Vec<_>>().join("; ")),
+            None => refused(self.causes().join("; ")),
         }
     }
 }

@@ -293,11 +293,11 @@ impl Engine {
             Credential::Token => "token source: no token within the connect timeout",
             Credential::Ticket => "no ticket within the connect timeout",
         };
-        let mut failures = Failures::default();
+        let failures = Failures::default();
         let attempt = async {
             let token = token.await?;
             problem = "no session within the connect timeout: is this the port of a broker for this scheme?";
-            self.targets.open(self, purpose, credential, &token, &mut failures).await
+            self.targets.open(self, purpose, credential, &token, &failures).await
         };
         let attempt = self.clock().at_most(self.options.connect_timeout, attempt).await;
         let late = || {

@@ -15,7 +15,7 @@ use super::service::Locals;
 use super::session_io::{Connection, decode, push, split};
 use super::session_refresh::Refresh;
 use super::session_requests::{Call, Lane};
-use super::transport::{Incoming, Outgoing};
+use super::transport::{OpenStream, Transport};
 use super::window::{Deferred, Window};
 use crate::base::clock::Once;
 use crate::base::codec::Refusal;
@@ -113,6 +113,8 @@ pub(crate) struct Session {
     pub(super) purpose: Purpose,
     /// A second session gets its authority from this one, by a ticket (T-53).
     pub issues_tickets: bool,
+    /// Over QUIC, second sessions are further streams of this one's connection (T-55).
+    pub(super) open_stream: Option<OpenStream>,
     /// Identity of the broker process.
     pub lifetime: String,
     capabilities: u64,
@@ -145,10 +147,10 @@ impl Session {
     pub async fn open(
         engine: &Arc<Engine>,
         purpose: Purpose,
-        connection: (Incoming, Outgoing),
+        transport: Transport,
         token: &str,
     ) -> Result<Arc<Self>, Error> {
-        let (mut incoming, mut outgoing) = connection;
+        let Transport { mut incoming, mut outgoing, open_stream } = transport;
         let mut first = Vec::new();
         push(&mut first, &Connect { token: token.to_owned(), ..Default::default() })?;
         let asked = capability::NAMES.iter().fold(0, |all, (_, bit)| all | bit) & !UNASKED;
@@ -171,6 +173,7 @@ impl Session {
             engine: Arc::clone(engine),
             purpose,
             issues_tickets: !token.is_empty() && capabilities & capability::TICKETS != 0,
+            open_stream,
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
             capabilities,
             incarnation: lifecycle.session_incarnation,
@@ -200,6 +203,11 @@ impl Session {
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner) // a task that panics still ends the session
+    }
+
+    /// Whether its connection can carry further sessions.
+    pub fn has_streams(&self) -> bool {
+        self.open_stream.is_some()
     }
 
     /// Whether the session has ended.

@@ -2,11 +2,13 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::pin::Pin;
 
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf, WriteHalf};
 use tokio::net::{TcpStream, lookup_host};
 
 use super::address::Address;
+use super::engine::Engine;
 use super::options::ConnectOptions;
 use crate::base::error::{Error, failure, invalid, violation};
 #[cfg(feature = "rustls")]
@@ -16,6 +18,18 @@ use crate::generated::errors::Code;
 /// A stream of bytes in both directions.
 pub(crate) trait Io: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Io for T {}
+
+/// Opens a further stream on a QUIC connection. It does not keep the connection open.
+pub(super) type OpenStream =
+    Box<dyn Fn() -> Pin<Box<dyn Future<Output = Result<Box<dyn Io>, Error>> + Send>> + Send + Sync>;
+
+/// What carries one session: a connection, or a stream of a QUIC connection.
+pub(crate) struct Transport {
+    pub(super) incoming: Incoming,
+    pub(super) outgoing: Outgoing,
+    /// Only the first stream of a QUIC connection has it.
+    pub(super) open_stream: Option<OpenStream>,
+}
 
 #[cfg(feature = "ws")]
 type WebSocket = tokio_tungstenite::WebSocketStream<Box<dyn Io>>;
@@ -70,12 +84,31 @@ impl<'a> Dialer<'a> {
         if ips.is_empty() { Err(refused("the name has no IP address")) } else { Ok(ips) }
     }
 
+    /// Returns the error for a dial that is abandoned, if it would tell more than a timeout does.
+    pub(super) fn unanswered(&self) -> Option<Error> {
+        self.address.quic.then(|| unanswered(self.address))
+    }
+
+    /// Lists the usual reasons why a connection ends before the broker's hello.
+    pub(super) fn causes_of_loss(&self) -> &'static str {
+        if self.address.quic {
+            return "a rejected client certificate, a full broker, or a cluster without a leader that has QUIC";
+        }
+        "a listener with TLS, no broker behind a proxy, another service at this port, or a broker older than this SDK"
+    }
+
     /// Connects to one of the resolved IP addresses, or without one to the Unix socket.
-    pub async fn dial(&self, ip: Option<SocketAddr>) -> Result<(Incoming, Outgoing), Error> {
+    #[cfg_attr(not(feature = "quic"), allow(unused_variables, reason = "only QUIC has tasks of its own"))]
+    pub async fn dial(&self, engine: &Engine, ip: Option<SocketAddr>) -> Result<Transport, Error> {
         #[cfg(feature = "test-util")]
         if let Some(open) = &self.options.broker {
             let stream = open().await.ok_or_else(|| refused("the connection was refused"))?;
             return Ok(framed(Box::new(stream), self.options));
+        }
+        #[cfg(feature = "quic")]
+        if let (true, Some(tls), Some(ip)) = (self.address.quic, &self.tls, ip) {
+            let (first, open_stream) = Box::pin(super::quic::connect(engine, self.address, tls, ip)).await?;
+            return Ok(Transport { open_stream: Some(open_stream), ..framed(first, self.options) });
         }
         let io = match ip {
             Some(ip) => self.open_tcp(ip).await?,
@@ -107,6 +140,9 @@ fn check(address: &Address, options: &ConnectOptions) -> Result<(), Error> {
     if address.websocket && !cfg!(feature = "ws") {
         return Err(invalid("address: a WebSocket needs the feature ws of this crate"));
     }
+    if address.quic && !cfg!(feature = "quic") {
+        return Err(invalid("address: quic:// needs the feature \"quic\" of this crate"));
+    }
     if address.tls && !cfg!(feature = "rustls") {
         return Err(invalid("address: TLS needs the feature rustls of this crate"));
     }
@@ -133,12 +169,19 @@ async fn open_unix(path: &str) -> Result<Box<dyn Io>, Error> {
 }
 
 /// Carries each message behind its length.
-fn framed(io: Box<dyn Io>, options: &ConnectOptions) -> (Incoming, Outgoing) {
+pub(super) fn framed(io: Box<dyn Io>, options: &ConnectOptions) -> Transport {
     let (reader, writer) = tokio::io::split(io);
-    (Incoming::Tcp(BufReader::new(reader), options.max_frame), Outgoing::Tcp(writer))
+    let incoming = Incoming::Tcp(BufReader::new(reader), options.max_frame);
+    Transport { incoming, outgoing: Outgoing::Tcp(writer), open_stream: None }
 }
 
-fn refused(error: impl std::fmt::Display) -> Error {
+/// The error for a QUIC handshake that gets no answer. UDP cannot tell a firewall from a closed port.
+pub(super) fn unanswered(address: &Address) -> Error {
+    let causes = "UDP may be blocked, or no broker listens there with --quic";
+    refused(format!("no answer over QUIC from {}: {causes}", address.server()))
+}
+
+pub(super) fn refused(error: impl std::fmt::Display) -> Error {
     failure(Code::ConnRefused, error)
 }
 
@@ -231,11 +274,7 @@ impl Outgoing {
 }
 
 #[cfg(feature = "ws")]
-async fn open_websocket(
-    address: &Address,
-    options: &ConnectOptions,
-    io: Box<dyn Io>,
-) -> Result<(Incoming, Outgoing), Error> {
+async fn open_websocket(address: &Address, options: &ConnectOptions, io: Box<dyn Io>) -> Result<Transport, Error> {
     use futures_util::StreamExt;
     let config = tokio_tungstenite::tungstenite::protocol::WebSocketConfig::default()
         .max_message_size(Some(options.max_frame))
@@ -243,5 +282,5 @@ async fn open_websocket(
     let url = format!("ws://{}{}", address.server(), address.path);
     let (socket, _) = tokio_tungstenite::client_async_with_config(url, io, Some(config)).await.map_err(refused)?;
     let (sink, stream) = socket.split();
-    Ok((Incoming::WebSocket(stream), Outgoing::WebSocket(sink)))
+    Ok(Transport { incoming: Incoming::WebSocket(stream), outgoing: Outgoing::WebSocket(sink), open_stream: None })
 }

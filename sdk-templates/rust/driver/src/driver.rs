@@ -209,15 +209,20 @@ async fn run(command: &str, call: Call) -> Outcome {
 }
 
 pub fn hello() -> Value {
+    #[rustfmt::skip]
+    let mut features = vec![
+        "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
+        "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule", "transfer",
+        "levels", "workers", "drops", "kv_control", "stream_control",
+    ];
+    if cfg!(feature = "quic") {
+        features.push("quic");
+    }
     json!({
         "protocol": 1,
         "name": "fitz-rust",
         "version": fitzwire::testing::SPEC_VERSION,
         "language": "rust",
-        "features": [
-            "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
-            "rng", "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
-            "transfer", "levels", "workers", "drops", "kv_control", "stream_control",
-        ],
+        "features": features,
     })
 }

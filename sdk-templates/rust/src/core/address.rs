@@ -9,9 +9,11 @@ const SOCKET_PATH_MAX: usize = if cfg!(any(target_os = "linux", target_os = "and
 
 /// Where a broker is reached.
 #[derive(Default)]
+#[allow(clippy::struct_excessive_bools, reason = "they are what the scheme says")]
 pub(crate) struct Address {
     pub(super) websocket: bool,
     pub(super) tls: bool,
+    pub(super) quic: bool,
     pub unix: bool,
     /// The SHA-256 of the broker's public key, in lower-case hex.
     #[cfg_attr(not(feature = "rustls"), allow(dead_code, reason = "only TLS has one"))]
@@ -49,12 +51,12 @@ impl Address {
         let scheme = scheme.to_ascii_lowercase();
         let (websocket, tls) = match scheme.as_str() {
             SCHEME | "tcp" | "unix" => (false, false),
-            "tls" => (false, true),
+            "tls" | "quic" => (false, true),
             secured if secured.strip_suffix('s') == Some(SCHEME) => (false, true),
             "ws" => (true, false),
             "wss" => (true, true),
             _ => {
-                let schemes = format!("{SCHEME}, tcp, ws or unix, or with TLS {SCHEME}s, tls or wss");
+                let schemes = format!("{SCHEME}, tcp, ws or unix, or with TLS {SCHEME}s, tls, wss or quic");
                 return Err(invalid(format!("address: the scheme must be {schemes}")));
             }
         };
@@ -89,6 +91,7 @@ impl Address {
         Ok(Self {
             websocket,
             tls,
+            quic: scheme == "quic",
             unix: false,
             pin,
             host: host.to_owned(),

@@ -6,6 +6,8 @@ pub(crate) mod dial;
 pub(crate) mod engine;
 pub(crate) mod method;
 pub(crate) mod options;
+#[cfg(feature = "quic")]
+mod quic;
 pub(crate) mod registration;
 pub(crate) mod service;
 pub(crate) mod session;

@@ -21,8 +21,8 @@ use crate::generated::errors::Code;
 
 /// Secures connections to one address.
 pub(super) struct Tls {
-    connector: TlsConnector,
-    name: ServerName<'static>,
+    pub config: Arc<ClientConfig>,
+    pub name: ServerName<'static>,
 }
 
 impl Tls {
@@ -46,12 +46,13 @@ impl Tls {
             }
         };
         let name = options.server_name.as_deref().unwrap_or(&address.host);
-        Ok(Self { connector: Arc::new(config).into(), name: ServerName::try_from(name.to_owned()).map_err(invalid)? })
+        Ok(Self { config: Arc::new(config), name: ServerName::try_from(name.to_owned()).map_err(invalid)? })
     }
 
     /// Performs the handshake. Nothing else is sent before the broker is verified.
     pub(super) async fn secure(&self, tcp: TcpStream) -> Result<TlsStream<TcpStream>, Error> {
-        self.connector.connect(self.name.clone(), tcp).await.map_err(|error: io::Error| {
+        let connector = TlsConnector::from(Arc::clone(&self.config));
+        connector.connect(self.name.clone(), tcp).await.map_err(|error: io::Error| {
             match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
                 Some(rustls::Error::General(text)) => failure(Code::ConnRefused, text), // without "unexpected error"
                 _ => failure(Code::ConnRefused, &error),

@@ -78,6 +78,12 @@ fn the_package_works_in_an_empty_project_and_its_examples_run() {
     assert!(lines[0].starts_with("holding lease://acme/renderers/1 as "), "{output}");
     assert!(lines[1].starts_with("lease://acme/renderers/1 "), "{output}");
 
+    // That project has the default features, and QUIC is not among them.
+    let mut quick = Command::new(PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("../debug/quick"));
+    let failed = quick.env("FITZ_URL", "fitzs://127.0.0.1:1,quic://127.0.0.1:1").output().expect("it was built");
+    let error = String::from_utf8_lossy(&failed.stderr);
+    assert!(!failed.status.success() && error.contains("quic:// needs the feature"), "{error}");
+
     let spans = cargo(&package, &broker, "run --quiet --all-features --example telemetry");
     for part in [
         "Name         : fitz.queue.send",

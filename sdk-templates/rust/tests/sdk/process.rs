@@ -2,6 +2,7 @@
 
 mod addresses;
 mod pins;
+mod quic;
 mod unix;
 
 use std::time::Duration;

@@ -105,6 +105,7 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
             Defaults.Scheme + "s" or "tls" => (false, true),
             "ws" => (true, false),
             "wss" => (true, true),
+            "quic" => throw Failures.Invalid($"address: this SDK has no QUIC; use {Defaults.Scheme}s:// or wss://"),
             _ => throw Failures.Invalid(
                 $"address: the scheme must be {Defaults.Scheme}, tcp, ws or unix, "
                 + $"with TLS {Defaults.Scheme}s, tls or wss"),

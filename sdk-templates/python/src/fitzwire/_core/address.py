@@ -105,6 +105,8 @@ def parse_address(text: str) -> Target:
         raise invalid("address: not a URL, or the port is not 1 to 65535") from None
     if url.scheme == "unix":
         return parse_socket(url)
+    if url.scheme == "quic":
+        raise invalid(f"address: this SDK has no QUIC; use {SCHEME}s:// or wss://")
     if url.scheme not in SCHEMES:
         schemes = f"{SCHEME}, tcp, ws or unix, or with TLS {SCHEME}s, tls or wss"
         raise invalid(f"address: the scheme must be {schemes}")

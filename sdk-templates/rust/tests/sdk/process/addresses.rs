@@ -28,6 +28,8 @@ async fn a_bad_address_is_rejected_before_connecting() {
     let pin = format!("sha256:{}@", "a".repeat(64));
     for (url, expected) in [
         ("fitz://127.0.0.1:1,fitzs://127.0.0.1:1".to_owned(), "must not mix"),
+        ("quic://127.0.0.1:1,fitz://127.0.0.1:1".to_owned(), "must not mix"),
+        ("quic://127.0.0.1:1/path".to_owned(), "only scheme, host, port"),
         ("fitz://127.0.0.1:1, fitz://127.0.0.1:0".to_owned(), "the port must be"),
         ("fitz://127.0.0.1:1,127.0.0.1:2".to_owned(), "needs its scheme"),
         ("ws://127.0.0.1:1/?via=a,ws://127.0.0.1:1".to_owned(), "only scheme, host, port"),

@@ -15,20 +15,21 @@ use tokio_rustls::rustls::{ALL_VERSIONS, ServerConfig, SupportedProtocolVersion,
 
 use crate::support::fitzd::{self, BINARY};
 
-/// A key with a self-signed certificate for a name that no test connects to.
-struct Identity {
-    certificate: PathBuf,
-    key: PathBuf,
-    pin: String,
+/// A key with a self-signed certificate for the name `other`, which is no test's host.
+pub struct Identity {
+    pub certificate: PathBuf,
+    pub key: PathBuf,
+    pub pin: String,
 }
 
 impl Identity {
-    fn new(name: &str) -> Self {
+    pub fn new(name: &str) -> Self {
         let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("pins").join(name);
         std::fs::create_dir_all(&folder).unwrap();
         let openssl = |line: &str| fitzd::run(Command::new("openssl").current_dir(&folder).args(line.split(' ')));
         openssl(
-            "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=other -keyout key -out cert",
+            "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=other -keyout key -out cert \
+             -addext subjectAltName=DNS:other -addext basicConstraints=CA:FALSE",
         );
         openssl("pkey -in key -pubout -outform DER -out public");
         let pin = format!("sha256:{}", &openssl("dgst -sha256 -r public")[..64]);
