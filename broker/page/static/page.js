@@ -1492,7 +1492,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x301413079d095834n;
+var specFingerprint = 0x7b596c834190b343n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3025,7 +3025,7 @@ var Engine = class {
     } catch (error) {
       transport.close();
       if (codeOf(error) !== "conn.lost") throw error;
-      const causes = "a listener with TLS, no broker behind a proxy, another service at this port, or a broker older than this SDK";
+      const causes = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, or a broker older than this SDK";
       throw failure("conn.refused", `${causes}: ${error.text}`, error);
     }
   }
@@ -9442,7 +9442,8 @@ var OverviewView = class extends View {
   #showStatus({ program, version, uptime_seconds, sessions, queue: queue2, leases }) {
     setText(find2(".build", this.panel), `${program} ${version}, up for ${duration(uptime_seconds)}`);
     this.figure("Requests/s", count(Math.round(this.#traffic.requestsPerSecond)));
-    this.figure("Clients", count(sessions.tcp + sessions.websocket));
+    const quic = sessions.quic ?? 0;
+    this.figure("Clients", count(sessions.tcp + sessions.websocket + quic));
     this.figure("Jobs ready", count(queue2.ready));
     this.figure("Jobs reserved", count(queue2.reserved));
     this.figure("Dead letters", count(queue2.dead), queue2.dead > 0);

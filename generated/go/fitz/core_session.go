@@ -134,7 +134,7 @@ func (c *engine) openSession(t transport, token string) (*session, error) {
 		err = codec.CheckRecords(received, bounds.RecordsPerFrameMax)
 	}
 	if err != nil {
-		const causes = "a listener with TLS, no broker behind a proxy, another service at this port, " +
+		const causes = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, " +
 			"or a broker older than this SDK"
 		return nil, fmt.Errorf(causes+": %w", err)
 	}

@@ -94,7 +94,8 @@ impl<'a> Dialer<'a> {
         if self.address.quic {
             return "a rejected client certificate, a full broker, or a cluster without a leader that has QUIC";
         }
-        "a listener with TLS, no broker behind a proxy, another service at this port, or a broker older than this SDK"
+        "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, \
+         or a broker older than this SDK"
     }
 
     /// Connects to one of the resolved IP addresses, or without one to the Unix socket.
