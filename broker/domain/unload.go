@@ -1,9 +1,6 @@
 package domain
 
-import (
-	"maps"
-	"time"
-)
+import "maps"
 
 // This file lets package families stop one family of a domain on the store. While that family is sealed, its mailbox gets no turn
 // to serve and the store discards its changes.
@@ -14,19 +11,14 @@ func (b *Mailbox[F]) halted() bool {
 	return b.unloaded || sealed != nil && sealed(b.number)
 }
 
-// idlePoll is the time between two looks at work that runs without the lock, which is about one read of the store.
-const idlePoll = time.Millisecond
-
-// AwaitIdle returns when the turns of a sealed family have ended, with their functions of Then.
-func (d *Families[F]) AwaitIdle(number uint32) {
+// Working waits for a sealed family's turn, and reports whether functions of Then still run.
+func (d *Families[F]) Working(number uint32) bool {
 	b := d.Find(number)
 	if b == nil {
-		return
+		return false
 	}
 	b.Do(func() {})
-	for b.outside.Load() > 0 {
-		time.Sleep(idlePoll)
-	}
+	return b.outside.Load() > 0
 }
 
 // Unload forgets a sealed family that is idle. Its next use finds it empty.

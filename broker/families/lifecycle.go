@@ -2,6 +2,7 @@ package families
 
 import (
 	"errors"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/store"
@@ -32,6 +33,9 @@ func (m *Manager) Start() (recoverImports func()) {
 	}
 }
 
+// workPoll is the time between two looks at work without the family lock, which is about one read of the store.
+const workPoll = time.Millisecond
+
 // stop sends a family's clients away and unloads it. It may be repeated.
 func (m *Manager) stop(family uint32) error {
 	awaitRequests := m.exclude(family)
@@ -42,7 +46,9 @@ func (m *Manager) stop(family uint32) error {
 	awaitRequests()
 	m.Store.For(family).Seal(true)
 	for _, d := range m.Domains {
-		d.AwaitIdle(family)
+		for d.Working(family) {
+			time.Sleep(workPoll)
+		}
 	}
 	if err := m.Store.Flush(); err != nil { // which runs the last callbacks
 		return err

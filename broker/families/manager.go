@@ -47,8 +47,8 @@ type Sessions interface {
 
 // Domain is a domain with state in memory that follows from the store.
 type Domain interface {
-	// AwaitIdle returns when nothing works on a sealed family.
-	AwaitIdle(family uint32)
+	// Working reports whether something that began before the seal still works on a family.
+	Working(family uint32) bool
 	Unload(family uint32)
 	// Resume follows the lifting of the seal.
 	Resume(family uint32)
