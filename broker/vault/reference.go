@@ -83,7 +83,7 @@ func ParseReference(text string) (Reference, error) {
 // CheckPath returns an error unless path is a relative path of the store's API.
 func CheckPath(path string) error {
 	if slices.ContainsFunc(strings.Split(path, "/"), func(s string) bool { return s == "" || s == "." || s == ".." }) {
-		return errors.New("the path has a segment that is empty, . or ..")
+		return errors.New(`the path has an empty segment, "." or ".."`)
 	}
 	return nil
 }
