@@ -74,6 +74,8 @@ type Source[T any] struct {
 	seen   []sight       // of each path, at the last attempt to load
 	unread string        // why a file could not be read at that attempt; empty when all were
 	free   clock.Instant // when a failed try may cause the next look
+
+	rejected error // why the last attempt failed, or nil
 }
 
 // sight is what distinguishes one state of a file from another without reading it.
@@ -167,11 +169,11 @@ func (s *Source[T]) check() {
 	if !changed && before == "" {
 		return
 	}
-	if err := s.load(); err != nil {
+	if s.rejected = s.load(); s.rejected != nil {
 		if !changed && s.unread == before {
 			return // reported already
 		}
-		s.options.Log.Warn("file not reloaded, the previous content stays in service", "kind", s.options.Kind, "error", err)
+		s.options.Log.Warn("file not reloaded, the previous content stays in service", "kind", s.options.Kind, "error", s.rejected)
 		report(s.options.Failed, s.options.Kind)
 		return
 	}

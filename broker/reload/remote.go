@@ -17,23 +17,24 @@ func IsRemote(path string) bool { return strings.HasPrefix(path, RemoteScheme) }
 type Remote interface {
 	// Content returns the current content of a reference.
 	Content(reference string) (content string, found bool)
-	// Watch has changed called after each change of the content, in another goroutine.
-	Watch(reference string, changed func())
+	// Watch has take called after each fetch, in another goroutine. It returns why the content is not in service, or nil.
+	Watch(reference string, take func() error)
 	// Hurry asks for the content to be fetched early. The Remote limits how often that happens.
 	Hurry(reference string)
 }
 
 // watchRemote makes the source load a reference's new content at once, even while nothing uses it.
 func (s *Source[T]) watchRemote() {
-	changed := func() {
+	take := func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.check()
+		return s.rejected
 	}
 	for _, path := range s.paths {
 		if IsRemote(path) {
-			s.options.Remote.Watch(path, changed)
-			changed() // it may have changed since Open read it
+			s.options.Remote.Watch(path, take)
+			_ = take() // it may have changed since Open read it; the next fetch reports a rejection
 		}
 	}
 }

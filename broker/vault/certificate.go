@@ -34,8 +34,12 @@ type signer struct {
 	due     deadline
 }
 
-// fetch returns the certificate and its key. It asks for a new one if that is due, or the key file has changed.
-func (s *signer) fetch(ctx context.Context) (snapshot, time.Duration, error) {
+// fetch returns the certificate and its key. It asks for a new one if that is due, the key file has changed, or the
+// last one was rejected.
+func (s *signer) fetch(ctx context.Context, rejected bool) (snapshot, time.Duration, error) {
+	if rejected {
+		s.last, s.due = snapshot{}, deadline{}
+	}
 	var keyFile []byte
 	var err error
 	if s.reference.KeyFile != "" {

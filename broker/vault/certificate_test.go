@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"path/filepath"
 	"testing"
 	"time"
@@ -96,4 +97,34 @@ func TestCertificateIsRenewedAfterTheMachineWasSuspended(t *testing.T) {
 	h.pass(time.Minute)
 	h.expectFailure("")
 	h.expectRequests("pki/sign", 2)
+}
+
+// A node rejects a certificate without its name, or one whose CA has been revoked since.
+func TestRejectedCertificateFailsAndIsSignedAgain(t *testing.T) {
+	h := newHarness(t, AuthToken, certReference)
+	h.server.With(func(s *state) { s.NotAfter = h.clock.Wall().Add(24 * time.Hour) })
+	h.pass(0)
+	inService := h.store.Statuses()[1].Until
+	rejection := errors.New("unknown authority")
+	h.store.Watch(certReference, func() error {
+		if lifetime := h.store.Lifetime(certReference); rejection == nil && lifetime <= 24*time.Hour {
+			t.Errorf("a watcher reads the lifetime %v of the previous certificate", lifetime)
+		}
+		return rejection
+	})
+	h.server.With(func(s *state) { s.NotAfter = h.clock.Wall().Add(48 * time.Hour) })
+	h.pass(5 * time.Minute)
+	h.expectFailure("rejected: unknown authority")
+	if n := h.server.Count("pki/sign"); n < 3 || n > 12 {
+		t.Errorf("%d signing requests, want a backoff", n)
+	}
+	if until := h.store.Statuses()[1].Until; !until.Equal(inService) {
+		t.Errorf("the expiry is %v, but the certificate in service ends at %v", until, inService)
+	}
+	rejection = nil
+	h.pass(time.Minute)
+	h.expectFailure("")
+	if until := h.store.Statuses()[1].Until; !until.After(inService) {
+		t.Errorf("the expiry is still %v", until)
+	}
 }

@@ -118,7 +118,10 @@ func (c *client) do(ctx context.Context, r request) (*response, error) {
 	if status != http.StatusOK {
 		reason := r.quote(strings.Join(parsed.Errors, "; ")) // a proxy's page is not quoted
 		if status == http.StatusNotFound && reason == "" {
-			reason = "nothing is there; a path of KV version 2 has data/ after its mount"
+			reason = "nothing is there"
+			if r.method == http.MethodGet && r.query == "" && !strings.Contains(r.path, "/data/") {
+				reason += "; a path of KV version 2 has data/ after its mount"
+			}
 		}
 		reason = cmp.Or(reason, http.StatusText(status))
 		return nil, &statusError{status, fmt.Sprintf("the store answers %d for %s: %s", status, r.path, reason)}

@@ -2,8 +2,8 @@ package vault
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
-	"maps"
 	"sync"
 	"time"
 
@@ -30,11 +30,14 @@ type snapshot struct {
 	lifetime time.Duration
 }
 
+// fetchFunc does one round, and returns the longest time until the next. rejected says that the last content is not in
+// service.
+type fetchFunc func(ctx context.Context, rejected bool) (snapshot, time.Duration, error)
+
 // source is one task: a secret, a certificate, a mount's issuers, or the token.
 type source struct {
-	name string
-	// fetch does one round, and returns the longest time until the next.
-	fetch   func(context.Context) (snapshot, time.Duration, error)
+	name    string
+	fetch   fetchFunc
 	clock   clock.Clock
 	log     *slog.Logger
 	refresh time.Duration
@@ -42,13 +45,14 @@ type source struct {
 	hurried chan struct{}
 
 	// Only the task uses these.
-	backoff time.Duration
-	nextLog clock.Instant
+	backoff  time.Duration
+	nextLog  clock.Instant
+	rejected bool // a watcher has rejected the current content
 
 	mu       sync.Mutex
 	current  snapshot
 	failure  error // of the last round
-	watchers []func()
+	watchers []func() error
 }
 
 // run does rounds until ctx ends.
@@ -72,34 +76,51 @@ func (s *source) sleep(ctx context.Context, d time.Duration, wake <-chan struct{
 	}
 }
 
-// round fetches once, and returns the pause until the next round. A failure changes no content.
+// round fetches once, and returns the pause until the next round.
 func (s *source) round(ctx context.Context) time.Duration {
-	next, wait, err := s.fetch(ctx)
+	next, wait, err := s.fetch(ctx, s.rejected)
 	if ctx.Err() != nil {
 		return 0
 	}
-	s.mu.Lock()
-	previous, failed, watchers := s.current, s.failure != nil, s.watchers
-	s.failure = err
 	if err == nil {
-		s.current = next
+		err = s.offer(next)
+		s.rejected = err != nil
 	}
+	s.mu.Lock()
+	failed := s.failure != nil
+	s.failure = err
+	lifetime := s.current.lifetime
 	s.mu.Unlock()
 	if err != nil {
-		return s.fail(err, previous.lifetime)
+		return s.fail(err, lifetime)
 	}
 	s.backoff, s.nextLog = 0, 0
-	if !maps.Equal(previous.contents, next.contents) {
-		for _, changed := range watchers {
-			changed()
-		}
-	}
 	if !s.isLoaded() {
 		close(s.loaded)
 	} else if failed {
 		s.log.Info("the secret store answers again", "source", s.name)
 	}
 	return max(min(wait, s.refresh), pauseMin)
+}
+
+// offer makes a snapshot current, and returns why a watcher rejects it. Unchanged contents are offered too, because
+// they may stop fitting those of another source, as a certificate does when its CA is revoked.
+func (s *source) offer(next snapshot) (rejection error) {
+	s.mu.Lock()
+	previous, watchers := s.current, s.watchers
+	s.current = next
+	s.mu.Unlock()
+	for _, take := range watchers {
+		if err := take(); err != nil {
+			rejection = fmt.Errorf("the store's content is rejected: %w", err)
+		}
+	}
+	if rejection != nil { // alerts are about the certificate that stays in service
+		s.mu.Lock()
+		s.current.until, s.current.lifetime = previous.until, previous.lifetime
+		s.mu.Unlock()
+	}
+	return rejection
 }
 
 // fail logs err and returns the next pause of an exponential backoff. A short-lived certificate is

@@ -51,6 +51,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.Log.Info("reading from the secret store", "address", o.Config.Address)
 	var running context.Context
 	running, s.stop = context.WithCancel(context.Background())
 	for _, source := range s.sources {
@@ -75,7 +76,7 @@ func ReadOnce(ctx context.Context, o Options) (*Store, error) {
 		return nil, err
 	}
 	for _, source := range s.sources {
-		if source.current, _, err = source.fetch(ctx); err != nil {
+		if source.current, _, err = source.fetch(ctx, false); err != nil {
 			return nil, fmt.Errorf("secret store: %s: %w", source.name, err)
 		}
 	}
@@ -93,7 +94,7 @@ func newStore(o Options) (*Store, error) {
 	}
 	login := &session{client: api, config: o.Config, clock: o.Clock, log: o.Log}
 	s := &Store{byReference: map[string]*source{}, stop: func() {}}
-	s.add(o, SignIn, func(ctx context.Context) (snapshot, time.Duration, error) {
+	s.add(o, SignIn, func(ctx context.Context, _ bool) (snapshot, time.Duration, error) {
 		wait, err := login.round(ctx)
 		return snapshot{}, wait, err
 	})
@@ -111,12 +112,12 @@ func newStore(o Options) (*Store, error) {
 }
 
 // fetcher returns the round of the source that serves references.
-func fetcher(login *session, c clock.Clock, references []Reference) func(context.Context) (snapshot, time.Duration, error) {
+func fetcher(login *session, c clock.Clock, references []Reference) fetchFunc {
 	first := references[0]
 	if first.Kind == Certificate {
 		return (&signer{reference: first, session: login, clock: c}).fetch
 	}
-	return func(ctx context.Context) (found snapshot, wait time.Duration, err error) {
+	return func(ctx context.Context, _ bool) (found snapshot, wait time.Duration, err error) {
 		if first.Kind == Issuers {
 			found.contents, err = readIssuers(ctx, login, first)
 		} else {
@@ -126,7 +127,7 @@ func fetcher(login *session, c clock.Clock, references []Reference) func(context
 	}
 }
 
-func (s *Store) add(o Options, name string, fetch func(context.Context) (snapshot, time.Duration, error)) *source {
+func (s *Store) add(o Options, name string, fetch fetchFunc) *source {
 	added := &source{
 		name: name, fetch: fetch, clock: o.Clock, log: o.Log, refresh: time.Duration(o.Limits.VaultRefreshMs) * time.Millisecond,
 		loaded: make(chan struct{}), hurried: make(chan struct{}, 1),
@@ -151,11 +152,11 @@ func (s *Store) Content(reference string) (content string, found bool) {
 }
 
 // Watch is part of reload.Remote.
-func (s *Store) Watch(reference string, changed func()) {
+func (s *Store) Watch(reference string, take func() error) {
 	if source := s.byReference[reference]; source != nil {
 		source.mu.Lock()
 		defer source.mu.Unlock()
-		source.watchers = append(source.watchers, changed)
+		source.watchers = append(source.watchers, take)
 	}
 }
 

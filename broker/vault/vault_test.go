@@ -39,15 +39,15 @@ func untouched(t *testing.T) string {
 
 func TestLastContentStaysInServiceWhileTheStoreFails(t *testing.T) {
 	for want, fault := range map[string]func(*state){
-		"503 for secret/data/fitz: Vault is sealed": func(s *state) { s.Sealed = true },
-		"has data/ after its mount":                 func(s *state) { delete(s.Secrets, secretPath) },
-		`the field "hmac" is missing`:               func(s *state) { s.Secrets[secretPath] = vaulttest.Object{"hmac": nil} },
-		"502 for secret/data/fitz: Bad Gateway":     func(s *state) { s.Instead = answering(502, "<p>"+secretValue) },
-		"not the JSON of OpenBao":                   func(s *state) { s.Instead = answering(200, secretValue) },
-		"lacks the expected data":                   func(s *state) { s.Instead = answering(200, "{}") },
-		"answers 302":                               func(s *state) { s.Instead = redirecting(302, "") },
-		"redirects more than once":                  func(s *state) { s.Instead = redirecting(307, "") },
-		"cannot reach the store":                    func(s *state) { s.Instead = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } },
+		"503 for secret/data/fitz: Vault is sealed":  func(s *state) { s.Sealed = true },
+		"404 for secret/data/fitz: nothing is there": func(s *state) { delete(s.Secrets, secretPath) },
+		`the field "hmac" is missing`:                func(s *state) { s.Secrets[secretPath] = vaulttest.Object{"hmac": nil} },
+		"502 for secret/data/fitz: Bad Gateway":      func(s *state) { s.Instead = answering(502, "<p>"+secretValue) },
+		"not the JSON of OpenBao":                    func(s *state) { s.Instead = answering(200, secretValue) },
+		"lacks the expected data":                    func(s *state) { s.Instead = answering(200, "{}") },
+		"answers 302":                                func(s *state) { s.Instead = redirecting(302, "") },
+		"redirects more than once":                   func(s *state) { s.Instead = redirecting(307, "") },
+		"cannot reach the store":                     func(s *state) { s.Instead = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } },
 	} {
 		t.Run(want, func(t *testing.T) {
 			h := newHarness(t, AuthAppRole, secretReference)
@@ -223,4 +223,33 @@ func TestStartIsCancelledWhileTheStoreHangs(t *testing.T) {
 	if _, err := Open(ctx, h.options); !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
+}
+
+func TestInvalidSecretFailsUntilItIsReplaced(t *testing.T) {
+	h := newHarness(t, AuthToken, secretReference)
+	h.pass(0)
+	options := reload.Options{Clock: h.clock, Every: time.Hour, Kind: reload.KindHMACSecret, Remote: h.store}
+	secret, err := reload.Open(options, func(content [][]byte) (string, error) { return string(content[0]), nil }, 100, secretReference)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.put(vaulttest.Object{"hmac": strings.Repeat("x", 101)})
+	h.pass(5 * time.Minute)
+	h.expectFailure("rejected")
+	if secret.Get() != secretValue {
+		t.Error("the previous secret is not in service")
+	}
+	h.put(vaulttest.Object{"hmac": "next"})
+	h.pass(time.Minute)
+	h.expectFailure("")
+	if secret.Get() != "next" {
+		t.Error("the next secret is not in service")
+	}
+}
+
+func TestPathWithoutDataGetsAHint(t *testing.T) {
+	h := newHarness(t, AuthToken, "vault://secret/fitz#hmac")
+	h.server.With(func(s *state) { s.Instead = answering(404, `{"errors": []}`) })
+	h.pass(0)
+	h.expectFailure("has data/ after its mount")
 }

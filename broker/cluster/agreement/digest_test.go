@@ -44,7 +44,7 @@ func writeFile(t *testing.T, text string) string {
 type contents map[string]string
 
 func (c contents) Content(reference string) (string, bool) { return c[reference], true }
-func (contents) Watch(string, func())                      {}
+func (contents) Watch(string, func() error)                {}
 func (contents) Hurry(string)                              {}
 
 func TestReferenceIsComparedByItsContent(t *testing.T) {
