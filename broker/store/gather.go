@@ -3,7 +3,8 @@ package store
 import "time"
 
 const (
-	// Only an fsync that took gatherSlowSync and answered gatherWriters, or more, is followed by a wait.
+	// Only an fsync that took gatherSlowSync and answered gatherWriters, or more, is followed by a wait. A trial
+	// needs a whole period of such fsyncs, because a busy core makes many look slow on a fast disk.
 	gatherSlowSync = 750 * time.Microsecond
 	gatherWriters  = 8
 	// A wait lasts at most as long as that fsync, plus gatherEach for each writer, up to gatherWaitMax.
@@ -46,6 +47,7 @@ type gatherer struct {
 type gatherSample struct {
 	began                  time.Time
 	syncs, writers, misses int
+	fast                   bool // an fsync took less than gatherSlowSync
 }
 
 // noteAnswered counts the writers of a group that have waited for its fsync.
@@ -91,6 +93,7 @@ func (g *gatherer) plan(pending int) time.Duration {
 	}
 	g.sample.syncs++
 	g.sample.writers += g.writers
+	g.sample.fast = g.sample.fast || g.took < gatherSlowSync
 	if g.gathered && pending > g.plainGroup/4 {
 		g.sample.misses++
 	}
@@ -104,7 +107,7 @@ func (g *gatherer) plan(pending int) time.Duration {
 	default:
 		g.plainRate, g.plainGroup = g.rate(), g.sample.writers/gatherPeriod
 		g.rest = max(g.rest-1, 0)
-		g.begin(g.rest == 0 && g.plainGroup >= gatherWriters/2)
+		g.begin(g.rest == 0 && !g.sample.fast && g.plainGroup >= gatherWriters/2)
 	}
 	if !g.trying || !worthwhile {
 		return 0

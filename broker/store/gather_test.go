@@ -20,21 +20,30 @@ const slowSync = time.Millisecond
 // slowSyncs is an engine that keeps nothing, and whose fsync takes slowSync.
 type slowSyncs struct {
 	store.Engine
-	slow atomic.Bool
+	slow             atomic.Bool
+	fastEvery, syncs int // every so many fsyncs take a tenth; with 0, none does
 }
 
 func (e *slowSyncs) Apply(batches []store.Batch, flush bool) error {
 	if !e.slow.Load() {
 		return e.Engine.Apply(batches, flush)
 	}
-	time.Sleep(slowSync)
+	took := slowSync
+	if e.syncs++; e.fastEvery > 0 && e.syncs%e.fastEvery == 0 {
+		took /= 10
+	}
+	time.Sleep(took)
 	return nil
 }
 
 // onSlowDisk runs a load in virtual time. write returns how long a change took to be synced.
 func onSlowDisk(t *testing.T, load func(t *testing.T, write func() time.Duration)) {
+	onDiskThatIsFastEvery(t, 0, load)
+}
+
+func onDiskThatIsFastEvery(t *testing.T, syncs int, load func(t *testing.T, write func() time.Duration)) {
 	synctest.Test(t, func(t *testing.T) {
-		limits, engine := bounds.Default(), &slowSyncs{Engine: store.Memory(bounds.StorageMemoryBytesMax)}
+		limits, engine := bounds.Default(), &slowSyncs{Engine: store.Memory(bounds.StorageMemoryBytesMax), fastEvery: syncs}
 		s := store.New(&limits, clock.NewManual(time.Now()), metrics.NewStorage(nil), func(err error) { panic(err) })
 		defer s.Close()
 		if err := s.Open(engine); err != nil {
@@ -111,6 +120,18 @@ func TestWriterThatStaysAloneIsDelayedOnce(t *testing.T) {
 			t.Errorf("the second write took %v", took)
 		}
 	})
+}
+
+// On a fast disk the flusher often waits for a core, which it cannot tell from a slow fsync.
+func TestNoWriterWaitsOnADiskThatIsSometimesFast(t *testing.T) {
+	for rounds := 100; rounds < 104; rounds++ { // so that some loads end with a slow fsync
+		onDiskThatIsFastEvery(t, 16, func(t *testing.T, write func() time.Duration) {
+			cycleOfWriters(write, 16, rounds, 13*time.Microsecond)
+			if took := write(); took > slowSync {
+				t.Errorf("after %d rounds a write waited for the others, and took %v", rounds, took)
+			}
+		})
+	}
 }
 
 // Without waits, a write takes the rest of one fsync and its own.
