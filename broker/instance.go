@@ -218,7 +218,7 @@ func (in *instance) shutdown(ctx context.Context, why session.Farewell) {
 		}
 		in.log.Info("draining", "sessions", in.hub.Len())
 		in.hub.DrainThen(ctx, why, in.rpc.RejectCalls)
-		if in.opensAt != nil {
+		if in.opensAt != nil || in.withholdsAlone {
 			in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
 			in.lease.ClearHorizons()
 		}

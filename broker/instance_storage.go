@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -35,9 +36,13 @@ type durable struct {
 	consumer   *consumer.Domain
 	commit     *commit.Domain
 	attachment *attachment.Domain
-	lease      *lease.Domain // on the store only with WithFailover
+	lease      *lease.Domain // on the store only with WithFailover or withholdsAlone
 
 	revocations *revocation.List
+
+	// withholdsAlone makes a single broker withhold grants after a crash, as a new leader does. It is set with a QUIC
+	// listener, because no kernel tells those clients that their leases are gone.
+	withholdsAlone bool
 }
 
 // replication is what the durable domains get from a cluster: see Term. It is zero in a single broker.
@@ -94,6 +99,8 @@ func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 	if opensAt != nil {
 		d.kv.OpensAt = *opensAt
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
+	} else if d.withholdsAlone {
+		loaders = append(loaders, d.lease.WithholdAfterCrash(d.store))
 	}
 	if err := d.store.Open(e, loaders...); err != nil || opensAt == nil {
 		return err
@@ -133,6 +140,7 @@ func (in *instance) openAlone(engine store.Engine) error {
 	if err != nil {
 		return errors.Join(err, engine.Close())
 	}
+	in.withholdsAlone = slices.ContainsFunc(in.config.Listeners, func(l config.Listener) bool { return l.Transport == config.TransportQUIC })
 	return in.open(engine, in.opensAt)
 }
 

@@ -306,7 +306,7 @@ clauses:
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  L-03: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
+  L-03: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: tools/internal/e2e/quictest TestLeaseIsWithheldAfterACrashButNotAfterAShutdown}, {scenario: lease/LEASE-RESTART}]}
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
@@ -739,7 +739,7 @@ clauses:
   W-15: {proof: [{test: broker/transport/quic TestKeysAndTokensAreThoseOfTLS}, {test: broker/transport/quic TestNoSessionIsResumed}, {test: broker/transport/quic TestCertificateIsReloaded}, {test: conformance/cmd/fitz-conformance TestSuiteOverQUIC}]}
   W-16: {proof: [{test: broker/transport/quic TestOnlyAnExplicitCloseProvesThatThePeerHasGone}, {test: broker/transport/quic TestSilentLossKeepsLeasesAndACloseFreesThem}, {test: broker/transport/quic TestShutdownTellsClientsAndFreesThePort}]}
   W-17: {proof: [{test: broker/transport/quic TestHandshakesAreLimited}, {test: broker/transport/quic TestConnectionsAndStreamsCountAsConnections}, {test: broker/transport/quic TestStreamsAreLimited}, {test: broker/transport/quic TestConnectionWithoutAStreamIsClosed}, {test: broker/transport/quic TestStalledStreamsHoldUpNoOther}]}
-  W-18: {proof: [{test: tools/internal/e2e/quictest TestLeaseIsKeptWhileTheSourcePortChanges}]}
+  W-18: {proof: [{test: tools/internal/e2e/quictest TestLeaseIsKeptWhileTheSourcePortChanges}, {test: tools/internal/e2e/quictest TestSessionContinuesOnANarrowerPath}]}
   W-19: {proof: [{test: broker/transport/quic TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried}, {test: sdk-templates/go/fitz TestQUICAddresses}]}
   W-20: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestUpgradeAtAnyPath}]}
   W-21: {proof: [{test: broker/internal/e2e TestUpgrades}]}

@@ -22,7 +22,8 @@
 //	domain.go     handlers, Stop, admin listing
 //	status.go     what the domain holds
 //
-// In a cluster the domain also keeps two kinds of numbers in the store, so that a failover never yields two holders:
+// In a cluster the domain also keeps two kinds of numbers in the store, so that a failover never yields two holders.
+// A single broker with a QUIC listener keeps the horizons too:
 //
 //	failover.go   loading, and the wait of a request for its commit
 //	horizon.go    how long a family's holders may trust their leases

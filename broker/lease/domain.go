@@ -85,8 +85,8 @@ func New(o Options) *Domain {
 
 func (d *Domain) newFamily(number uint32, b *mailbox) *family {
 	f := newFamily(&d.shared, number)
-	if d.failover != nil {
-		f.horizon = &horizon{store: d.failover.store, mailbox: b, family: number}
+	if d.horizons != nil {
+		f.horizon = &horizon{store: d.horizons, mailbox: b, family: number, alone: d.failover == nil}
 	}
 	return f
 }

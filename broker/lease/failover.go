@@ -24,6 +24,7 @@ type failover struct {
 // leaders have stopped answering at opensAt. The result must load before the first request.
 func (d *Domain) Failover(s *store.Store, opensAt clock.Instant) store.Loader {
 	d.failover = &failover{domain: d, store: s, opensAt: opensAt}
+	d.horizons = s
 	return d.failover
 }
 
@@ -40,11 +41,35 @@ func (x *failover) Load() error {
 	last := max(rows.tokenLimit, uint64(max(d.clock.Wall().UnixMicro(), 0)))
 	d.tokens.Store(last)
 	x.blocks.committed.Store(last)
-	for number, length := range rows.horizons {
-		b := d.Mailbox(number)
-		b.Do(func() { b.Family.horizon.inherit(length, x.opensAt.Add(peer.WithDrift(length))) })
-	}
+	d.inherit(rows.horizons, x.opensAt)
 	return nil
+}
+
+// inherit withholds grants in each family until its horizon has passed, counted from opensAt.
+func (d *Domain) inherit(horizons map[uint32]time.Duration, opensAt clock.Instant) {
+	for number, length := range horizons {
+		b := d.Mailbox(number)
+		b.Do(func() { b.Family.horizon.inherit(length, opensAt.Add(peer.WithDrift(length))) })
+	}
+}
+
+// crash loads the horizons that a single broker has left by crashing.
+type crash struct{ domain *Domain }
+
+// WithholdAfterCrash makes a single broker keep horizons in a store, for clients that nothing tells of its crash
+// (L-03). No grant waits for that store, so leases keep working on a full or hung disk. The result must load before
+// the first request.
+func (d *Domain) WithholdAfterCrash(s *store.Store) store.Loader {
+	d.horizons = s
+	return crash{d}
+}
+
+func (c crash) Load() error {
+	rows, err := readRows(c.domain.horizons)
+	if err == nil {
+		c.domain.inherit(rows.horizons, c.domain.clock.Now())
+	}
+	return err
 }
 
 // trust returns how long a session may trust a lease with that ttl without any answer (W-66, L-80).
@@ -61,6 +86,9 @@ func (d *Domain) trust(s peer.Session, ttl uint64) time.Duration {
 // The session's later requests wait too, so they keep their order.
 func (d *Domain) beginGrant(s peer.Session, call peer.Call, bytes int, ttl uint64) (command, bool) {
 	c, ok := d.begin(s, call, bytes)
+	if ok && d.failover == nil && d.horizons != nil {
+		c.family.horizon.cover(d.trust(s, ttl))
+	}
 	for ok && d.failover != nil {
 		horizon := c.family.horizon.cover(d.trust(s, ttl))
 		pending := cmp.Or(d.failover.reserveTokens(), horizon)
@@ -81,7 +109,7 @@ func (d *Domain) beginGrant(s peer.Session, call peer.Call, bytes int, ttl uint6
 // ClearHorizons removes the horizon of each family without holders, so that the next leader grants
 // at once. A draining broker calls it while it still keeps the leases of clients that have not left.
 func (d *Domain) ClearHorizons() {
-	if d.failover == nil {
+	if d.horizons == nil {
 		return
 	}
 	for _, b := range d.All {
@@ -103,5 +131,5 @@ func (d *Domain) WithheldUntil(number uint32) (until clock.Instant) {
 
 // textWithheld is the message for an ACQUIRE without a wait while grants are withheld.
 func textWithheld(left time.Duration) string {
-	return fmt.Sprintf("no lease is granted for another %d ms after a failover; retry, or acquire with a wait", left.Milliseconds())
+	return fmt.Sprintf("no lease is granted for another %d ms after a failover or crash; retry, or acquire with a wait", left.Milliseconds())
 }

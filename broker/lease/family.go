@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -28,7 +29,8 @@ type shared struct {
 	feed      *domain.Feed
 	metrics   *instruments
 	snapshots *snapshots
-	failover  *failover // nil in a single broker
+	failover  *failover    // nil in a single broker
+	horizons  *store.Store // keeps the horizons; nil in a single broker without QUIC
 
 	orderBatch int // the constant, except in tests
 }
@@ -61,7 +63,7 @@ type family struct {
 	bytes    int64               // of leases, waiters and registrations of open sessions
 	waiting  int
 	pins     pins
-	horizon  *horizon // nil in a single broker
+	horizon  *horizon // nil without a store for horizons
 
 	expiries      domain.Wheel[*lease]
 	timeouts      *domain.Wheel[*waiter] // nil until a request waits

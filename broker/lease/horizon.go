@@ -14,6 +14,7 @@ type horizon struct {
 	store   *store.Store
 	mailbox *mailbox
 	family  uint32
+	alone   bool // in a single broker, where no grant waits for the store
 
 	needed    time.Duration // by the requests of this lifetime
 	submitted time.Duration // the latest value that was loaded or submitted
@@ -76,6 +77,9 @@ func (h *horizon) clear(now clock.Instant) {
 }
 
 func (h *horizon) write(length time.Duration) {
+	if h.alone && h.store.Refusal(store.Removing) != "" {
+		return // a write that waits for space would fail the shutdown; the next grant tries again
+	}
 	var batch store.Batch
 	if length == 0 {
 		batch.Delete(horizonKey(h.family))

@@ -21,6 +21,9 @@ import (
 // protocol is the ALPN of Fitz.
 const protocol = "fitz"
 
+// packetSize is the UDP payload that every path of QUIC must carry (RFC 9000, section 14).
+const packetSize = 1200
+
 // listener is a transport.QUICListener.
 type listener struct {
 	options  transport.QUICOptions
@@ -77,6 +80,9 @@ func (l *listener) config() *quicgo.Config {
 		MaxStreamReceiveWindow:         window,
 		InitialConnectionReceiveWindow: shared,
 		MaxConnectionReceiveWindow:     shared,
+		// The library never lowers a packet size, so a client that moves to a tunnel would stall.
+		InitialPacketSize:       packetSize,
+		DisablePathMTUDiscovery: true,
 	}
 }
 

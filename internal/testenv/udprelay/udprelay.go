@@ -15,6 +15,7 @@ type Relay struct {
 	back    atomic.Pointer[net.UDPConn]
 	client  atomic.Pointer[net.UDPAddr]
 	loss    atomic.Int32 // in percent
+	largest atomic.Int64 // in bytes; 0 is no limit
 	answers atomic.Int64
 	running sync.WaitGroup
 }
@@ -57,7 +58,7 @@ func listen() (*net.UDPConn, error) {
 func (r *Relay) forward(socket *net.UDPConn, send func(datagram []byte, from *net.UDPAddr)) {
 	buffer := make([]byte, 1<<16)
 	for n, from, err := socket.ReadFromUDP(buffer); err == nil; n, from, err = socket.ReadFromUDP(buffer) {
-		if rand.Int32N(100) >= r.loss.Load() {
+		if largest := r.largest.Load(); rand.Int32N(100) >= r.loss.Load() && (largest == 0 || int64(n) <= largest) {
 			send(buffer[:n], from)
 		}
 	}
@@ -90,6 +91,9 @@ func (r *Relay) Answers() int64 { return r.answers.Load() }
 
 // Lose drops that percentage of the datagrams in each direction from now on.
 func (r *Relay) Lose(percent int) { r.loss.Store(int32(percent)) }
+
+// Narrow drops the datagrams of more than that many bytes from now on, as a tunnel does.
+func (r *Relay) Narrow(bytes int) { r.largest.Store(int64(bytes)) }
 
 // Close returns when nothing is left.
 func (r *Relay) Close() {

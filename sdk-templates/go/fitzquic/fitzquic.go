@@ -27,6 +27,9 @@ func init() { sdk.DialQUIC = dial }
 // connectionWindow has room beyond the windows of all streams, so that stalled streams hold up no other.
 const connectionWindow = 2 * bounds.QUICStreamsMax * bounds.SDKQUICWindowBytes
 
+// packetSize is the UDP payload that every path of QUIC must carry (RFC 9000, section 14).
+const packetSize = 1200
+
 func config() *quic.Config {
 	return &quic.Config{
 		Versions:                       []quic.Version{quic.Version1},
@@ -39,6 +42,9 @@ func config() *quic.Config {
 		MaxStreamReceiveWindow:         bounds.SDKQUICWindowBytes,
 		InitialConnectionReceiveWindow: connectionWindow,
 		MaxConnectionReceiveWindow:     connectionWindow,
+		// The library never lowers a packet size, so a client that moves to a tunnel would stall.
+		InitialPacketSize:       packetSize,
+		DisablePathMTUDiscovery: true,
 	}
 }
 
@@ -69,8 +75,11 @@ func dial(ctx context.Context, endpoint string, secure *tls.Config) (sdk.QUICStr
 	return c.open(ctx)
 }
 
-// explain names the usual causes of a handshake without an answer. Other errors are returned unchanged.
+// explain names the usual causes of a failed handshake. Other errors are returned unchanged.
 func explain(ctx context.Context, endpoint string, err error) error {
+	if refused, ok := errors.AsType[*quic.TransportError](err); ok && refused.ErrorCode == quic.ConnectionRefused {
+		return fmt.Errorf("the broker at %s is full or shutting down: %w", endpoint, err)
+	}
 	timedOut := errors.As(err, new(*quic.IdleTimeoutError)) || errors.As(err, new(*quic.HandshakeTimeoutError))
 	if timedOut || ctx.Err() != nil || errors.Is(err, os.ErrPermission) { // the last is this machine's firewall
 		return fmt.Errorf("no answer over QUIC from %s: UDP may be blocked, or no broker listens there with --quic", endpoint)

@@ -28,12 +28,19 @@ func TestMissingRouteLosesPacketsButNotTheConnection(t *testing.T) {
 		t.Errorf("without a route: %d, %v", n, err)
 	}
 	if _, err := s.sent(5, writeError(syscall.EMSGSIZE)); !errors.Is(err, syscall.EMSGSIZE) {
-		t.Errorf("path MTU discovery needs its error: %v", err)
+		t.Errorf("another error is hidden: %v", err)
 	}
 }
 
 func TestLocalFirewallIsBlockedUDP(t *testing.T) {
 	if err := explain(t.Context(), "a:1", writeError(syscall.EPERM)); !strings.Contains(err.Error(), "UDP may be blocked") {
+		t.Error(err)
+	}
+}
+
+func TestRefusalNamesItsCauses(t *testing.T) {
+	refusal := &quic.TransportError{ErrorCode: quic.ConnectionRefused, Remote: true}
+	if err := explain(t.Context(), "a:1", refusal); !strings.Contains(err.Error(), "full or shutting down") {
 		t.Error(err)
 	}
 }

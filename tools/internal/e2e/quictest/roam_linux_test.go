@@ -2,6 +2,7 @@ package quictest
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"flag"
 	"testing"
@@ -65,4 +66,27 @@ func TestLeaseIsKeptWhileTheSourcePortChanges(t *testing.T) {
 			return errors.New("the lease is not renewed yet")
 		}))
 	}
+}
+
+// W-18. A tunnel or a mobile network carries smaller datagrams than the path on which the session began.
+func TestSessionContinuesOnANarrowerPath(t *testing.T) {
+	r := newRig(t, 1)
+	relay := r.relay(r.startSingle())
+	c := r.connect(r.url("quic", relay.Address()))
+	ctx, cancel := context.WithTimeout(r.ctx, time.Minute)
+	defer cancel()
+	value := bytes.Repeat([]byte("v"), 50_000)
+	exchange := func() {
+		r.must(c.KV().Put(ctx, "kv://acme/roaming/a", "key", value, nil))
+		got, _, err := c.KV().Get(ctx, "kv://acme/roaming/a", "key")
+		if err != nil || !bytes.Equal(got, value) {
+			t.Fatalf("%d bytes, %v", len(got), err)
+		}
+	}
+	for range 50 { // enough round trips to discover a larger size
+		exchange()
+	}
+	relay.Narrow(1200)
+	r.must(relay.Rebind())
+	exchange()
 }
