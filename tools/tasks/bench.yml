@@ -14,7 +14,7 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 50 minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 80 minutes); arguments after -- go to tools/peers
     env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
