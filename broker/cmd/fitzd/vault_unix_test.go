@@ -96,10 +96,12 @@ func TestBrokerServesWhatTheSecretStoreHoldsAndReportsAnOutage(t *testing.T) {
 	put("short")
 	store.With(func(s *vaulttest.State) { s.Sealed = false })
 	p.awaitPage(settings.AdminPathMetrics, `fitz_reload_failures_total{kind="admin_tokens"} 1`)
-	p.awaitPage(settings.AdminPathMetrics, `fitz_vault_failing{source="vault://secret/data/fitz"} 0`)
+	p.awaitPage(settings.AdminPathOverview, "content is rejected")
 	if !admits("next-token-that-is-secret") {
 		t.Error("invalid content has replaced the tokens")
 	}
+	put("last-token-that-is-secret")
+	p.awaitPage(settings.AdminPathMetrics, `fitz_vault_failing{source="vault://secret/data/fitz"} 0`)
 	p.stop()
 	if strings.Contains(p.log.String(), "that-is-secret") {
 		t.Errorf("the log has a secret:\n%s", &p.log)
