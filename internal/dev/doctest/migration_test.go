@@ -23,6 +23,14 @@ func TestBrokerWithoutList(t *testing.T) {
 			return true
 		}})
 		client := broker.Connect()
+		// Before the observer starts, because it would end every session for which this listing waits.
+		var ended error
+		for _, err := range client.Lease().List("lease://acme/renderers/*", nil).All(t.Context()) {
+			ended = err
+		}
+		if !errors.Is(ended, fitz.ErrConnLost) {
+			t.Errorf("the listing ended with %v", ended)
+		}
 		observer, err := client.Lease().Observe("lease://acme/renderers/*", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -37,11 +45,6 @@ func TestBrokerWithoutList(t *testing.T) {
 		}
 		if again := client.Status().Sessions - before; again < 2 || again > 40 {
 			t.Errorf("%d sessions in a minute", again)
-		}
-		for _, err := range client.Lease().List("lease://acme/renderers/*", nil).All(t.Context()) {
-			if !errors.Is(err, fitz.ErrConnLost) {
-				t.Errorf("%v", err)
-			}
 		}
 		closing.Remove()
 		wait(t, observer, nil)
