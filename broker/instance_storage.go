@@ -40,8 +40,8 @@ type durable struct {
 
 	revocations *revocation.List
 
-	// withholdsAlone makes a single broker withhold grants after a crash, as a new leader does. It is set with a QUIC
-	// listener, because no kernel tells those clients that their leases are gone.
+	// withholdsAlone makes a single broker withhold grants and grouped jobs, as a new leader does. It is set with a
+	// QUIC listener, because no kernel tells those clients that a crash has ended their leases and reservations.
 	withholdsAlone bool
 }
 
@@ -102,8 +102,11 @@ func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 	} else if d.withholdsAlone {
 		loaders = append(loaders, d.lease.WithholdAfterCrash(d.store))
 	}
-	if err := d.store.Open(e, loaders...); err != nil || opensAt == nil {
+	if err := d.store.Open(e, loaders...); err != nil || opensAt == nil && !d.withholdsAlone {
 		return err
+	}
+	if opensAt == nil { // reservations are not stored, so nothing says whether a handler has outlived a crash
+		opensAt = new(d.env.Clock.Now())
 	}
 	silence := milliseconds(d.env.Limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs)
 	d.queue.HoldGroups(opensAt.Add(silence + silence/50)) // with 2% for the drift of clocks

@@ -249,7 +249,7 @@ clauses:
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {scenario: queue/CONTROL-WAIT}]}
   Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
   Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
-  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
+  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}

@@ -60,7 +60,7 @@ func (q *queue) ownGate() *gate {
 }
 
 // HoldGroups keeps the queues that have groups closed until an instant, when the handlers that an
-// earlier leader has started are cancelled. It is called after Load and before the first
+// earlier lifetime has started are cancelled. It is called after Load and before the first
 // request.
 func (d *Domain) HoldGroups(until clock.Instant) {
 	for _, f := range d.families() {

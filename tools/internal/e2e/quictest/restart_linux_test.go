@@ -35,3 +35,23 @@ func TestLeaseIsWithheldAfterACrashButNotAfterAShutdown(t *testing.T) {
 		t.Fatal("after a crash the lease has two holders")
 	}
 }
+
+// The job's handler goes on after the crash, so a second run would overlap it and the jobs behind it.
+func TestGroupWaitsForTheHandlerOfACrashedBroker(t *testing.T) {
+	const ordered, plain = "queue://acme/crash/ordered", "queue://acme/crash/plain"
+	r := newRig(t, 1)
+	queues := r.connect(r.url("quic", r.startSingle())).Queue()
+	for route, group := range map[string]string{ordered: "a", plain: ""} {
+		_, err := queues.Send(r.ctx, route, nil, &fitz.SendOptions{Group: group})
+		r.must(err)
+	}
+	r.Nodes[0].Kill()
+
+	queues = r.connect(r.url("fitzs", r.startSingle())).Queue()
+	for route, want := range map[string]bool{ordered: true, plain: false} {
+		info, err := queues.Info(r.ctx, route, nil)
+		if r.must(err); (info.Gate == fitz.QueueGateFailover) != want {
+			t.Errorf("after a crash %s has the gate %q", route, info.Gate)
+		}
+	}
+}
