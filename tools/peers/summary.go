@@ -76,7 +76,7 @@ var domains = map[string][]workload{
 		{"follow-busy", "append-to-follower p99"},
 	},
 	"attachment": {
-		{"file-upload-nats", "upload, in MB"},
+		{"file-upload-nats file-upload", "upload, in MB"},
 		{"file-download-nats file-download", "download, in MB"},
 	},
 	"cluster": {
