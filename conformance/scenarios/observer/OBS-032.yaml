@@ -8,7 +8,7 @@ auth: [anonymous]
 auth_reason: it is long, and what it shows is the same with a token
 needs: [obs, rng]
 transports: [tcp]
-budget_ms: 60000
+budget_ms: 120000   # at each of 200 instants the driver waits until 200 observers are idle
 vars:
   R: "lease://$REALM/renderers"
 steps:
