@@ -111,6 +111,7 @@ func (x *fileImporter) appendBlock(upload *Upload, block filestore.Block) error 
 
 // finishFile stores the last block of a file, and holds it. It runs beside the importer.
 func (x *fileImporter) finishFile(upload *Upload, hold *Hold, id [16]byte, last filestore.Block) error {
+	defer x.files.Keep(x.nameOf(id))()
 	if err := x.appendBlock(upload, last); err != nil {
 		upload.Abort()
 		return err

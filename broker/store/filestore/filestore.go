@@ -82,7 +82,7 @@ type file struct {
 func New(limits *bounds.Limits, c clock.Clock) *Store {
 	s := &Store{limits: limits, clock: c, files: map[Name]*file{}, usage: map[uint32]Usage{}}
 	s.settled.L, s.added.L, s.packs = &s.mu, &s.mu, map[uint32]*pack{}
-	s.epoch, s.pins = 1, map[uint64]int{}
+	s.epoch, s.pins, s.kept = 1, map[uint64]int{}, map[Name]bool{}
 	return s
 }
 

@@ -171,3 +171,28 @@ func TestOnlyCanonicalNamesAreFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestKeptFileOutlastsItsIdleTime(t *testing.T) {
+	s, _ := open(t, 8)
+	name := Name{Family: 1, ID: [16]byte{1}}
+	w, err := s.Create(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	end := s.Keep(name)
+	if err := errors.Join(w.Append(blockOf(name, 0, 10)), w.Finish()); err != nil {
+		t.Fatal(err)
+	}
+	s.clock.(*clock.Manual).Advance(s.idleTime())
+	remains := func() bool {
+		s.round(&sweeper{}, false)
+		_, found := s.Size(name)
+		return found
+	}
+	if !remains() {
+		t.Fatal("the sweep has removed a kept file")
+	}
+	if end(); remains() {
+		t.Error("the file is still kept")
+	}
+}

@@ -11,6 +11,7 @@ import (
 //   - A survey found no row that names it, and it was not held at any time from the start of that survey on.
 //   - No pin is older than the end of that survey.
 //   - attachment_idle_ms have passed since it lost its owner, and since it was last used.
+//   - Its writer does not keep it.
 
 // claims are the reasons to keep a file.
 type claims struct {
@@ -30,6 +31,7 @@ type claims struct {
 type ownership struct {
 	epoch     uint64         // grows at the start and the end of a survey
 	pins      map[uint64]int // by epoch
+	kept      map[Name]bool
 	holds     int
 	changed   bool // since the start of the last survey
 	changedAt clock.Instant
@@ -116,6 +118,19 @@ func (h *Hold) Release() {
 		s.noteChange()
 	}
 	h.files = nil
+}
+
+// Keep keeps a file from the sweep until end is called. A Hold accepts only a complete file, so a writer keeps its file
+// from before the last block until it has the hold.
+func (s *Store) Keep(name Name) (end func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.kept[name] = true
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.kept, name)
+	}
 }
 
 // Holds returns how many times files are held.
@@ -344,7 +359,7 @@ func (s *Store) removeUnowned(w *sweeper) (left bool) {
 		if f.state != complete || f.owned {
 			continue
 		}
-		if w.stopped || s.clock.Now() < f.used.Add(s.idleTime()) || s.pinned(f) {
+		if w.stopped || s.clock.Now() < f.used.Add(s.idleTime()) || s.pinned(f) || s.kept[f.name] {
 			left = true
 			continue
 		}
