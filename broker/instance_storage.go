@@ -15,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/revocation"
 	"github.com/fitzwire/fitz/broker/schedule"
@@ -109,7 +110,7 @@ func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 		opensAt = new(d.env.Clock.Now())
 	}
 	silence := milliseconds(d.env.Limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs)
-	d.queue.HoldGroups(opensAt.Add(silence + silence/50)) // with 2% for the drift of clocks
+	d.queue.HoldGroups(opensAt.Add(peer.WithDrift(silence)))
 	return nil
 }
 
