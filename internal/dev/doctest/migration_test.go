@@ -24,12 +24,12 @@ func TestBrokerWithoutList(t *testing.T) {
 		}})
 		client := broker.Connect()
 		// Before the observer starts, because it would end every session for which this listing waits.
-		var ended error
+		var yielded []error // nil stands for an item
 		for _, err := range client.Lease().List("lease://acme/renderers/*", nil).All(t.Context()) {
-			ended = err
+			yielded = append(yielded, err)
 		}
-		if !errors.Is(ended, fitz.ErrConnLost) {
-			t.Errorf("the listing ended with %v", ended)
+		if len(yielded) != 1 || !errors.Is(yielded[0], fitz.ErrConnLost) {
+			t.Errorf("the listing yielded %v, want only conn.lost", yielded)
 		}
 		observer, err := client.Lease().Observe("lease://acme/renderers/*", nil)
 		if err != nil {
