@@ -169,7 +169,7 @@ func TestUploadWaitsForAMajorityWhileOtherWritesGoOn(t *testing.T) {
 		go func() { _, _ = source.Write(make([]byte, blocks*block)) }()
 		pass(3 * time.Second)
 		if stored := leader.disk.shelf.Bytes() / filestore.BlockBytes; stored == 0 || stored > blocks/2 {
-			w.Errorf("the leader alone has stored %d blocks", stored)
+			w.Fatalf("the leader alone has stored %d blocks", stored) // the upload may then wait for its source for ever
 		}
 		w.must(c.KV().Put(w.within(100*time.Millisecond), keyspace, "key", nil, nil))
 		w.expectCode(<-result, fitz.CodeAttachmentBackendError)
