@@ -27,6 +27,9 @@ vars:
   # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.
   TEST_FLAGS: -vet=off -timeout 20m
   GO_TEST: '{{.GOTEST}} -- {{.TEST_FLAGS}}'
+  # For the parts of test:full, in which one package can take over 20 minutes on a busy machine.
+  LONG_FLAGS: -vet=off -timeout 120m
+  GO_TEST_LONG: '{{.GOTEST}} -- {{.LONG_FLAGS}}'
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:

@@ -38,7 +38,7 @@ tasks:
   conformance:ginkgo:
     desc: Run the conformance suite under Ginkgo, with the Go SDK
     cmds:
-      - '{{.GO_TEST}} ./conformance'
+      - '{{.GO_TEST_LONG}} ./conformance'
 
   conformance:run:
     desc: Deprecated name of the task conformance

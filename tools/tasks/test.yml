@@ -56,19 +56,19 @@ tasks:
   test:cluster:
     desc: Run the cluster's mutants, its demo and the operator's long procedures
     cmds:
-      - '{{.GO_TEST}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
+      - '{{.GO_TEST_LONG}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
       - '{{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster'
-      - '{{.GO_TEST}} ./tools/internal/e2e/clustertest -full'
+      - '{{.GO_TEST_LONG}} ./tools/internal/e2e/clustertest -full'
 
   test:names:
     desc: Use every keyword and generated identifier as a name in the spec, and compile all SDKs (-- -languages rust -keep DIR)
     cmds:
-      - '{{.GO_TEST}} -count 1 ./codegen/internal/nametest -languages all {{.CLI_ARGS}}'
+      - '{{.GO_TEST_LONG}} -count 1 ./codegen/internal/nametest -languages all {{.CLI_ARGS}}'
 
   test:invariants:
     desc: Check that the tests of each invariant catch its mutants
     cmds:
-      - '{{.GO_TEST}} -count 1 -run ^TestInvariantMutantsAreKilled$ ./conformance/mutants -invariants'
+      - '{{.GO_TEST_LONG}} -count 1 -run ^TestInvariantMutantsAreKilled$ ./conformance/mutants -invariants'
 
   test:simulation:
     desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
@@ -217,7 +217,7 @@ tasks:
   test:unshortened:
     desc: Run at full size the tests that -short reduces
     cmds:
-      - '{{.GOTEST}} -suite unshortened -- {{.TEST_FLAGS}}'
+      - '{{.GOTEST}} -suite unshortened -- {{.LONG_FLAGS}}'
 
   test:race:
     desc: Test the broker, the Go SDK and fitztest with the race detector
@@ -227,8 +227,8 @@ tasks:
   test:race:full:
     desc: Run the tools' tests and the bulky tests with the race detector
     cmds:
-      - '{{.GO_TEST}} -race -short ./tools/...'
-      - '{{.GOTEST}} -suite bulky -- {{.TEST_FLAGS}}'
+      - '{{.GO_TEST_LONG}} -race -short ./tools/...'
+      - '{{.GOTEST}} -suite bulky -- {{.LONG_FLAGS}}'
 
   build:race:
     desc: Compile the tests of test:race into Go's build cache, without running them
