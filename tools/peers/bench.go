@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -73,6 +74,7 @@ func (l *load) clocks() (clocks, error) {
 type bench struct {
 	*options
 	ctx      context.Context
+	watchdog *time.Timer // cancels ctx after the row's timeout
 	dir      string
 	cleanups []func()
 	broker   string            // the fitzd to start; empty for the embedded broker, which answers commands
@@ -84,15 +86,30 @@ func withBench(ctx context.Context, o *options, f func(*bench) error) error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := context.WithTimeout(ctx, benchTimeout+time.Duration(o.gigabytes*float64(gigabyteTimeout)))
-	defer stop()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	b := &bench{options: o, ctx: ctx, dir: dir}
+	b.watchdog = time.AfterFunc(o.rowTimeout(), func() { stop(fmt.Errorf("not finished after %v", o.rowTimeout())) })
+	defer b.watchdog.Stop()
 	runtime.GC() // the garbage of the row before is not a cost of this one
-	err = f(b)
+	if err = f(b); err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx) // in place of the closed connection or killed process that follows from it
+	}
 	for _, cleanup := range slices.Backward(b.cleanups) {
 		cleanup()
 	}
 	return errors.Join(err, os.RemoveAll(dir))
+}
+
+func (o *options) rowTimeout() time.Duration {
+	return benchTimeout + time.Duration(o.gigabytes*float64(gigabyteTimeout))
+}
+
+// untimed runs a build, which can take longer than any row, and then starts the row's timeout again.
+func (b *bench) untimed(build func() error) error {
+	b.watchdog.Stop()
+	defer b.watchdog.Reset(b.rowTimeout())
+	return build()
 }
 
 func (b *bench) cleanup(f func()) { b.cleanups = append(b.cleanups, f) }

@@ -55,7 +55,7 @@ func (b *bench) driverCommand(language *languages.Language) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return language.Driver, language.Prepare(b.ctx, root, os.Stderr)
+	return language.Driver, b.untimed(func() error { return language.Prepare(b.ctx, root, os.Stderr) })
 }
 
 // startDriver runs a driver on the client's core, connected to s.

@@ -73,9 +73,6 @@ func (rep *report) measureGroup(ctx context.Context, o *options, group []row) er
 		results, err = b.compare(group)
 		return err
 	})
-	if err != nil && ctx.Err() != nil {
-		err = context.Cause(ctx) // in place of the closed connection that follows from it
-	}
 	for i, r := range group {
 		res := result{claim: r.claim}
 		switch {

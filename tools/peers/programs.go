@@ -69,8 +69,8 @@ var (
 	}
 )
 
-// prepare builds the SDK and installs the peer's library, once in a run.
-func (p *program) prepare(ctx context.Context) error {
+// prepare builds the SDK and installs the peer's library, once in a run. The installation may use both cores.
+func (p *program) prepare(ctx context.Context, cores string) error {
 	if p.prepared {
 		return nil
 	}
@@ -94,7 +94,8 @@ func (p *program) prepare(ctx context.Context) error {
 		}
 	}
 	for _, args := range p.install {
-		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
+		install := exec.CommandContext(ctx, "taskset", append([]string{"-c", cores}, args...)...)
+		if out, err := install.CombinedOutput(); err != nil {
 			return fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 	}
@@ -104,7 +105,7 @@ func (p *program) prepare(ctx context.Context) error {
 
 // startProgram runs a program on the client's core, connected to a queue of s, and notes the versions that it prints.
 func (b *bench) startProgram(p *program, library string, s *server, queue string) (*server, error) {
-	if err := p.prepare(b.ctx); err != nil {
+	if err := b.untimed(func() error { return p.prepare(b.ctx, b.cores) }); err != nil {
 		return nil, err
 	}
 	_, core, _ := strings.Cut(b.cores, ",")
