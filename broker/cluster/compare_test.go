@@ -126,16 +126,20 @@ func TestWinnerWithAWrongClockHandsOverBeforeItServes(t *testing.T) {
 	hourlyCluster(t, func(w *world, a, b, c *node) {
 		c.wrong.Store(int64(2 * time.Hour))
 		w.awaitDifferences("[c wall_clock]")
-		w.isolate(b) // so that only c has the next write, and only c can win
+		w.kill(b) // so that only c has the next write, and only c can win; a blocked link would deliver it later
 		w.put("key", "value")
+		term := a.Describe().Term
 		w.kill(a)
-		w.net.change(func() { clear(w.net.blocked) })
+		w.start(b)
 		w.await("b to lead", func() bool {
 			if w.leader() == c {
 				w.Fatal("the node with the wrong clock serves")
 			}
 			return w.leader() == b
 		})
+		if b.Describe().Term < term+2 {
+			w.Fatal("the node with the wrong clock has had no term between those of a and b")
+		}
 		w.expect("key", "value")
 		w.expectAging()
 	})
