@@ -142,7 +142,11 @@ func (f *file) wait(op *descriptor.Operation) {
 	}
 	least := f.limit(cmp.Or(op.Wait.Min, &descriptor.Limit{}))
 	rest := fmt.Sprintf("Math.max(Math.ceil(Number(%s) - $ms / %d), Number(%s))", wait, op.Wait.Milliseconds(), least)
-	f.P("  afterWaiting: ($request, $ms) => ({ ...$request, %s: %s }),", property(op.Wait), widened(op.Wait, rest))
+	shortened := fmt.Sprintf("({ ...$request, %s: %s })", property(op.Wait), widened(op.Wait, rest))
+	if op.Wait.Optional() { // an option that is not set stays so while there is nothing to subtract
+		shortened = fmt.Sprintf("($ms === 0 || Number(%s) === 0 ? $request : %s)", wait, shortened)
+	}
+	f.P("  afterWaiting: ($request, $ms) => %s,", shortened)
 }
 
 // feed writes how the registrations of a domain are made and ended.
