@@ -9,7 +9,7 @@ auth_reason: "METHOD-CALLS sends the same requests with a JWT"
 subject: client
 time: virtual
 needs: [methods]
-budget_ms: 60000 # its steps grow with the specification
+budget_ms: 120000 # it grows with the spec, and sdk:one-edit doubles the methods
 steps:
   - {link: all, announces: $capabilities}
   - connect: all
