@@ -190,7 +190,7 @@ func TestFullDiskCountsOnlyWhileItStopsEntries(t *testing.T) {
 func TestFollowerIsReadyOnlyOnceItsLeaderServes(t *testing.T) {
 	inReadyCluster(t, func(w *world, leader, _ *node) {
 		w.kill(leader)
-		w.awaitReadiness("leaderless", w.running()[0])
+		w.awaitReadiness("leaderless", w.running()...) // each notices the death by itself
 		w.await("a ready node", func() bool {
 			return w.running()[0].Describe().NotReady == "" || w.running()[1].Describe().NotReady == ""
 		})
