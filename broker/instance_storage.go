@@ -22,7 +22,6 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/broker/stream"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
 
@@ -109,7 +108,7 @@ func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 	if opensAt == nil { // reservations are not stored, so nothing says whether a handler has outlived a crash
 		opensAt = new(d.env.Clock.Now())
 	}
-	silence := milliseconds(d.env.Limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs)
+	silence := milliseconds(peer.TimeoutMs(d.env.Limits.HeartbeatMs))
 	d.queue.HoldGroups(opensAt.Add(peer.WithDrift(silence)))
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -165,7 +166,7 @@ func (b *builder) checkLimits(set map[string]string) {
 	below("session_read_pause_bytes", "session_answer_bytes_max")
 	// A client gives up a peer that is silent, and what it holds there, after a peer timeout, which follows the heartbeat. Were the broker the
 	// first to do so, others could be granted what the client still believes to hold (W-66, L-96).
-	if silence := l.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs; l.SessionIdleMs <= silence {
+	if silence := peer.TimeoutMs(l.HeartbeatMs); l.SessionIdleMs <= silence {
 		b.problem(orPlace(orPlace(set["session_idle_ms"], set["heartbeat_ms"]), "limits"),
 			"limit session_idle_ms %d must be above %d, the time after which clients give up on a silent broker with heartbeat_ms %d", l.SessionIdleMs, silence, l.HeartbeatMs)
 	}

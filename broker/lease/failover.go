@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // failover is what the domain needs in a cluster, where holders of an earlier lifetime may still
@@ -76,7 +75,7 @@ func (c crash) Load() error {
 func (d *Domain) trust(s peer.Session, ttl uint64) time.Duration {
 	silenceMs := d.limits.SessionIdleMs
 	if s.Negotiated() && d.limits.HeartbeatMs > 0 {
-		silenceMs = d.limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs
+		silenceMs = peer.TimeoutMs(d.limits.HeartbeatMs)
 	}
 	return min(seconds(ttl), milliseconds(uint64(silenceMs)))
 }

@@ -486,7 +486,7 @@ func (s *Session) unnoticed(why ending) time.Duration {
 			left = max(left, milliseconds(bounds.CloseUnreadMs+s.hub.limits.HeartbeatMs))
 		}
 		if why.relayLost {
-			peerTimeout := milliseconds(s.hub.limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs)
+			peerTimeout := milliseconds(peer.TimeoutMs(s.hub.limits.HeartbeatMs))
 			left = min(left, peer.WithDrift(peerTimeout))
 		}
 		return left
