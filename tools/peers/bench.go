@@ -15,6 +15,7 @@ const (
 	answerTimeout   = time.Minute      // after the end of a round
 	benchTimeout    = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
 	gigabyteTimeout = 5 * time.Minute  // is added to that for each of --gigabytes
+	buildTimeout    = time.Hour        // of a client program, which may have only one core
 	tempPrefix      = "fitz-peers-"
 )
 
@@ -74,7 +75,8 @@ func (l *load) clocks() (clocks, error) {
 type bench struct {
 	*options
 	ctx      context.Context
-	watchdog *time.Timer // cancels ctx after the row's timeout
+	watchdog *time.Timer // cancels ctx at the deadline
+	deadline time.Time   // of the row
 	dir      string
 	cleanups []func()
 	broker   string            // the fitzd to start; empty for the embedded broker, which answers commands
@@ -88,7 +90,7 @@ func withBench(ctx context.Context, o *options, f func(*bench) error) error {
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	b := &bench{options: o, ctx: ctx, dir: dir}
+	b := &bench{options: o, ctx: ctx, dir: dir, deadline: time.Now().Add(o.rowTimeout())}
 	b.watchdog = time.AfterFunc(o.rowTimeout(), func() { stop(fmt.Errorf("not finished after %v", o.rowTimeout())) })
 	defer b.watchdog.Stop()
 	runtime.GC() // the garbage of the row before is not a cost of this one
@@ -105,11 +107,21 @@ func (o *options) rowTimeout() time.Duration {
 	return benchTimeout + time.Duration(o.gigabytes*float64(gigabyteTimeout))
 }
 
-// untimed runs a build, which can take longer than any row, and then starts the row's timeout again.
-func (b *bench) untimed(build func() error) error {
+// build runs a build under a timeout of its own, and extends the row's deadline by the time that it took.
+func (b *bench) build(run func(context.Context) error) error {
 	b.watchdog.Stop()
-	defer b.watchdog.Reset(b.rowTimeout())
-	return build()
+	left := time.Until(b.deadline)
+	defer func() {
+		b.deadline = time.Now().Add(left)
+		b.watchdog.Reset(left)
+	}()
+	ctx, stop := context.WithTimeoutCause(b.ctx, buildTimeout, fmt.Errorf("a build has not finished after %v", buildTimeout))
+	defer stop()
+	err := run(ctx)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
 }
 
 func (b *bench) cleanup(f func()) { b.cleanups = append(b.cleanups, f) }

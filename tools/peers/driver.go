@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -43,10 +44,13 @@ const driverClient = "client"
 func (b *bench) driverCommand(language *languages.Language) ([]string, error) {
 	if language.Name == languages.Go {
 		program := filepath.Join(b.dir, "fitz-driver")
-		if out, err := exec.CommandContext(b.ctx, "go", "build", "-o", program, "./generated/go/fitz/cmd/fitz-driver").CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("go build: %w\n%s", err, out)
-		}
-		return []string{program}, nil
+		return []string{program}, b.build(func(ctx context.Context) error {
+			out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "./generated/go/fitz/cmd/fitz-driver").CombinedOutput()
+			if err != nil {
+				return fmt.Errorf("go build: %w\n%s", err, out)
+			}
+			return nil
+		})
 	}
 	if err := language.Check(b.ctx); err != nil {
 		return nil, fmt.Errorf("%w: %w", errMissing, err)
@@ -55,7 +59,7 @@ func (b *bench) driverCommand(language *languages.Language) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return language.Driver, b.untimed(func() error { return language.Prepare(b.ctx, root, os.Stderr) })
+	return language.Driver, b.build(func(ctx context.Context) error { return language.Prepare(ctx, root, os.Stderr) })
 }
 
 // startDriver runs a driver on the client's core, connected to s.

@@ -105,7 +105,7 @@ func (p *program) prepare(ctx context.Context, cores string) error {
 
 // startProgram runs a program on the client's core, connected to a queue of s, and notes the versions that it prints.
 func (b *bench) startProgram(p *program, library string, s *server, queue string) (*server, error) {
-	if err := b.untimed(func() error { return p.prepare(b.ctx, b.cores) }); err != nil {
+	if err := b.build(func(ctx context.Context) error { return p.prepare(ctx, b.cores) }); err != nil {
 		return nil, err
 	}
 	_, core, _ := strings.Cut(b.cores, ",")
