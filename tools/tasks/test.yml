@@ -49,7 +49,7 @@ tasks:
   test:disk:
     desc: Run 30 minutes of power cuts, deletes on a full disk, and a 2 GB attachment
     cmds:
-      - go test -count 1 -timeout 60m -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
       - '{{.GO_TEST}} -count 1 -run ^TestDeletesOnAFullDisk$ ./broker/cmd/fitzd -full-disk'
       - '{{.GO_TEST}} -count 1 -run ^TestAttachmentOutlivesTheBroker$ ./tools/cmd/fitz -attachment-bytes 2000000000'
 
@@ -73,7 +73,7 @@ tasks:
   test:simulation:
     desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
     cmds:
-      - 'go test -vet=off -count 1 -timeout 120m -run ^TestSimulation$ ./broker/cluster {{.CLI_ARGS | default "-seeds 60"}}'
+      - 'go test {{.LONG_FLAGS}} -count 1 -run ^TestSimulation$ ./broker/cluster {{.CLI_ARGS | default "-seeds 60"}}'
 
   test:models:
     desc: Verify the Spin models of the cluster, and check that each fails without any one of its rules; needs spin and gcc
@@ -84,22 +84,22 @@ tasks:
     desc: Inject FAULTS random faults (default 100) into each of two clusters of real processes, of three and five nodes; needs root and nftables
     cmds:
       - for: [3, 5]
-        cmd: go test -count 1 -timeout 120m -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
+        cmd: go test {{.LONG_FLAGS}} -count 1 -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
 
   test:install:
     desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
     cmds:
-      - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
 
   test:tutorial:
     desc: Follow docs/development/add-a-domain.md in a copy of the source tree, with all its commands
     cmds:
-      - go test -vet=off -count 1 -timeout 60m -run '^TestDomainTutorial$' -v ./internal/dev/doctest -tutorial
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestDomainTutorial$' -v ./internal/dev/doctest -tutorial
 
   test:release:
     desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release
     cmds:
-      - go test -vet=off -count 1 -timeout 90m -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
 
   test:peers:
     desc: Vet and test tools/peers, and run each benchmark row briefly
@@ -248,25 +248,25 @@ tasks:
   test:long:
     desc: Run longer randomized tests and all real-time tests
     cmds:
-      - go test -v -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
-      - go test -v -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
-      - go test -count 1 -timeout 60m -run '^(TestLinearizable|TestVersionsAreLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
-      - go test -v -count 1 -timeout 60m -run 'PowerCuts?During' ./broker/store -seeds 1000
-      - go test -v -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
-      - go test -count 1 -timeout 120m -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
+      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
+      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
+      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestLinearizable|TestVersionsAreLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
+      - go test {{.LONG_FLAGS}} -v -count 1 -run 'PowerCuts?During' ./broker/store -seeds 1000
+      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
+      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
       - go test -count 1 -run '^(TestAgentRecipe$|TestRealVault)' -v ./broker/cmd/fitzd -agent
-      - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
-      - go test -v -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
+      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
+      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
       - go test -v -count 1 -run '^TestLeaseIsKeptWhile' ./tools/internal/e2e/quictest -roam-seconds 60
-      - go test -v -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
-      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -v -count 1 -timeout 60m ./sdk-templates/go/fitz
+      - go test {{.LONG_FLAGS}} -v -count 1 ./broker/queue ./broker/schedule ./internal/cron -full
+      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test {{.LONG_FLAGS}} -v -count 1 ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
-      - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test -v -count 1 -timeout 60m -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
-      - go test -v -count 1 -timeout 60m ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
-      - FITZ_LATENCY=1 go test -count 1 -timeout 60m -run '^TestLatencyUnderSiege$' -v ./broker/internal/e2e
+      - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test {{.LONG_FLAGS}} -v -count 1 -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
+      - go test {{.LONG_FLAGS}} -v -count 1 ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
+      - FITZ_LATENCY=1 go test {{.LONG_FLAGS}} -count 1 -run '^TestLatencyUnderSiege$' -v ./broker/internal/e2e
       - |
         packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-        go test -v -count 1 -timeout 120m $packages -rapid.checks {{.CHECKS | default "2000"}}
+        go test {{.LONG_FLAGS}} -v -count 1 $packages -rapid.checks {{.CHECKS | default "2000"}}
 
   test:fuzz:
     desc: Run every fuzz target for FUZZTIME, a duration or an execution count (default 2000x), two at a time
