@@ -87,7 +87,8 @@ func (c command) run(ctx context.Context, args []string) error {
 	return errors.Join(failures...)
 }
 
-// test runs go test once. Its exit status alone decides the result.
+// test runs go test once. Its exit status decides the result, except that named packages must have a test to run: go
+// test passes when a task's -run names a test that has been renamed.
 func (c command) test(ctx context.Context, call call) error {
 	args := slices.Concat([]string{"test", "-json"}, call.filter, call.packages, call.flags)
 	cmd := exec.CommandContext(ctx, "go", args...)
@@ -100,5 +101,11 @@ func (c command) test(ctx context.Context, call call) error {
 		return err
 	}
 	p := printer{command: c, call: call, held: map[string][]event{}}
-	return errors.Join(p.read(events), cmd.Wait())
+	if err := errors.Join(p.read(events), cmd.Wait()); err != nil {
+		return err
+	}
+	if c.suite == "" && !p.ran {
+		return fmt.Errorf("no test ran in %s", strings.Join(call.packages, " "))
+	}
+	return nil
 }

@@ -169,3 +169,15 @@ func TestFails(t *testing.T) { t.Run("sub", func(t *testing.T) { t.Error("wrong 
 		}
 	}
 }
+
+func TestPatternThatMatchesNoTestFails(t *testing.T) {
+	enterModule(t, map[string]string{"a/x_test.go": header + empty("New")})
+	c := command{dir: ".", out: t.Output()}
+	if err := c.run(t.Context(), []string{"-vet=off", "-run", "TestNew", "./a"}); err != nil {
+		t.Error(err)
+	}
+	err := c.run(t.Context(), []string{"-vet=off", "-run", "TestOld", "./a"})
+	if err == nil || err.Error() != "no test ran in ./a" {
+		t.Errorf("the run ended with %v", err)
+	}
+}

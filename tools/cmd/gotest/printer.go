@@ -24,6 +24,7 @@ type printer struct {
 	call
 	held   map[string][]event // by package: the output of tests that are still running, and of the package itself
 	failed []string           // packages for which a command was printed
+	ran    bool               // a test has started
 }
 
 func (p *printer) read(events io.Reader) error {
@@ -51,6 +52,8 @@ var (
 
 func (p *printer) handle(e event) {
 	switch e.Action {
+	case "run":
+		p.ran = true
 	case "build-output":
 		fmt.Fprint(p.out, e.Output)
 	case "output":
