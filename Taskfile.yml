@@ -6,6 +6,7 @@ silent: true
 includes:
   check: {taskfile: tools/tasks/check.yml, flatten: true}
   test: {taskfile: tools/tasks/test.yml, flatten: true}
+  long: {taskfile: tools/tasks/long.yml, flatten: true}
   conformance: {taskfile: tools/tasks/conformance.yml, flatten: true}
   bench: {taskfile: tools/tasks/bench.yml, flatten: true}
 
@@ -30,6 +31,9 @@ vars:
   # For the parts of test:full, in which one package can take over 20 minutes on a busy machine.
   LONG_FLAGS: -vet=off -timeout 120m
   GO_TEST_LONG: '{{.GOTEST}} -- {{.LONG_FLAGS}}'
+  LONG_PARTS: >-
+    long:histories long:store long:power-cuts long:scan long:kills long:vault long:streams long:spec-edits long:roaming
+    long:scale long:sdk:go long:sdks long:crosstalk long:realtime long:latency long:properties
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:

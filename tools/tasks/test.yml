@@ -27,7 +27,7 @@ tasks:
     cmds:
       - >-
         {{.PARTS}} check:platforms check:platforms:connectors test:programs test:race conformance:mutants sdk:one-edit
-        conformance:ginkgo test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
+        conformance:ginkgo test:race:full test:crate test:unshortened {{.LONG_PARTS}} test:disk test:models 'test:simulation -- -seeds 3000'
         test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
         conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
         'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release
@@ -244,29 +244,6 @@ tasks:
       - go -C tools/connect tool -n nats-server >/dev/null
       - task: check:peers
       - task: check:adapters
-
-  test:long:
-    desc: Run longer randomized tests and all real-time tests
-    cmds:
-      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
-      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
-      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestLinearizable|TestVersionsAreLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
-      - go test {{.LONG_FLAGS}} -v -count 1 -run 'PowerCuts?During' ./broker/store -seeds 1000
-      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
-      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
-      - go test -count 1 -run '^(TestAgentRecipe$|TestRealVault)' -v ./broker/cmd/fitzd -agent
-      - go test {{.LONG_FLAGS}} -count 1 -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
-      - go test {{.LONG_FLAGS}} -v -count 1 -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
-      - go test -v -count 1 -run '^TestLeaseIsKeptWhile' ./tools/internal/e2e/quictest -roam-seconds 60
-      - go test {{.LONG_FLAGS}} -v -count 1 ./broker/queue ./broker/schedule ./internal/cron -full
-      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test {{.LONG_FLAGS}} -v -count 1 ./sdk-templates/go/fitz
-      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
-      - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test {{.LONG_FLAGS}} -v -count 1 -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
-      - go test {{.LONG_FLAGS}} -v -count 1 ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
-      - FITZ_LATENCY=1 go test {{.LONG_FLAGS}} -count 1 -run '^TestLatencyUnderSiege$' -v ./broker/internal/e2e
-      - |
-        packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-        go test {{.LONG_FLAGS}} -v -count 1 $packages -rapid.checks {{.CHECKS | default "2000"}}
 
   test:fuzz:
     desc: Run every fuzz target for FUZZTIME, a duration or an execution count (default 2000x), two at a time
