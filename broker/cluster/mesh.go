@@ -142,7 +142,7 @@ func (m *mesh) look() (peers []peer) {
 var errUnreachable = errors.New("the node is unreachable")
 
 // OpenSnapshot implements replica.Network.
-func (m *mesh) OpenSnapshot(ctx context.Context, to uint64) (io.Writer, func(), error) {
+func (m *mesh) OpenSnapshot(ctx context.Context, to uint64, progress func()) (io.Writer, func(), error) {
 	out := m.outboundTo(to)
 	if out == nil {
 		return nil, nil, errUnreachable
@@ -155,7 +155,7 @@ func (m *mesh) OpenSnapshot(ctx context.Context, to uint64) (io.Writer, func(), 
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
-		_ = c.Watch() // if the snapshot was not installed, Raft asks for another
+		_ = c.WatchProgress(progress) // if the snapshot was not installed, Raft asks for another
 	}()
 	return c, func() { <-closed }, nil
 }

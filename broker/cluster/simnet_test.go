@@ -102,7 +102,7 @@ func (n *network) resetSome(probability float64) {
 	n.change(func() {
 		for c := range n.conns {
 			if c.betweenNodes && n.random.Float64() < probability {
-				c.in = nil
+				c.in, c.unread = nil, 0
 				c.abort()
 				c.peer.abort()
 			}
@@ -202,7 +202,9 @@ type conn struct {
 	peer           *conn
 	betweenNodes   bool
 	appends, files bool // its hello has that kind
+	snapshot       bool // likewise
 	in             []segment
+	unread         int // bytes of in
 	changed        chan struct{}
 	deadline       time.Time
 	abrupt         bool
@@ -226,6 +228,7 @@ func (c *conn) wake() {
 func (c *conn) send(s segment) {
 	s.at = time.Now().Add(time.Duration(c.random.Int64N(int64(c.delay))))
 	c.peer.in = append(c.peer.in, s)
+	c.peer.unread += len(s.bytes)
 	c.peer.wake()
 }
 
@@ -271,6 +274,7 @@ func (c *conn) tryRead(p []byte) (n int, wait time.Duration, err error) {
 		return 0, min(wait, early), nil
 	}
 	n, err = copy(p, next.bytes), next.end
+	c.unread -= n
 	if next.bytes = next.bytes[n:]; len(next.bytes) == 0 && err == nil {
 		c.in = c.in[1:]
 	}
@@ -280,7 +284,22 @@ func (c *conn) tryRead(p []byte) (n int, wait time.Duration, err error) {
 // packetBytes is how much a connection sends at a time on a link with a rate, which the connections share.
 const packetBytes = 16 << 10
 
+// socketBytes is what the kernels buffer of a snapshot. Other connections have no limit.
+const socketBytes = 6 << 20
+
+// awaitRoom blocks at a full buffer until a third of it is free, as Linux does.
+func (c *conn) awaitRoom() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for limit := socketBytes; c.snapshot && c.peer.unread > limit && !c.closed && !c.dead; limit = socketBytes * 2 / 3 {
+		c.mu.Unlock()
+		pass(10 * time.Millisecond)
+		c.mu.Lock()
+	}
+}
+
 func (c *conn) Write(p []byte) (written int, err error) {
+	c.awaitRoom()
 	for {
 		size, takes := c.reserve(len(p) - written)
 		if takes > 0 {
@@ -320,6 +339,7 @@ func (c *conn) writePacket(p []byte) (int, error) {
 	if len(p) > 0 {
 		c.appends = c.appends || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"appends"`))
 		c.files = c.files || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"files"`))
+		c.snapshot = c.snapshot || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"snapshot"`))
 		c.send(segment{bytes: append([]byte(nil), p...)})
 	}
 	if c.appends {
@@ -366,6 +386,6 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 }
 
 func (c *conn) SetDeadline(t time.Time) error  { return c.SetReadDeadline(t) }
-func (*conn) SetWriteDeadline(time.Time) error { return nil } // its buffer has no limit
+func (*conn) SetWriteDeadline(time.Time) error { return nil } // only a snapshot waits, and sets none
 func (*conn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
 func (*conn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -37,7 +38,8 @@ type Conn struct {
 // socket is the layer below TLS.
 type socket struct {
 	net.Conn
-	watched bool // reads fail after Silence
+	watched  bool        // reads fail after Silence
+	consumed atomic.Bool // a read has returned bytes since the last pulse
 	// A write of crypto/tls that meets its deadline spoils the connection. So a relay's writes are
 	// deferred to memory, and flush hands them to the OS, where a deadline spoils nothing.
 	deferred bool
@@ -49,7 +51,11 @@ func (s *socket) Read(p []byte) (int, error) {
 	if s.watched {
 		_ = s.SetReadDeadline(time.Now().Add(Silence)) // on a closed connection the read fails too
 	}
-	return s.Conn.Read(p)
+	n, err := s.Conn.Read(p)
+	if n > 0 {
+		s.consumed.Store(true)
+	}
+	return n, err
 }
 
 func (s *socket) Write(p []byte) (int, error) {
@@ -218,6 +224,12 @@ func (c *Conn) Close() {
 	c.stops = nil
 }
 
+// A pulse is one of these bytes. Release 0.2.0 sends only pulseAlive, and takes any byte for it.
+const (
+	pulseAlive    byte = iota
+	pulseProgress      // the node has also read from the connection since its last pulse
+)
+
 // Pulse tells the dialling node that this one is alive, until the connection closes or ctx ends. The
 // accepting side of every kind but Relayed and Files calls it, and sends nothing else.
 func (c *Conn) Pulse(ctx context.Context) {
@@ -229,7 +241,11 @@ func (c *Conn) Pulse(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		if _, err := c.Write([]byte{0}); err != nil {
+		pulse := pulseAlive
+		if c.socket.consumed.Swap(false) {
+			pulse = pulseProgress
+		}
+		if _, err := c.Write([]byte{pulse}); err != nil {
 			return
 		}
 	}
@@ -237,10 +253,19 @@ func (c *Conn) Pulse(ctx context.Context) {
 
 // Watch is the dialling side of Pulse. It closes the connection and returns when the other node has
 // closed it or is silent.
-func (c *Conn) Watch() error {
+func (c *Conn) Watch() error { return c.WatchProgress(func() {}) }
+
+// WatchProgress is Watch, and calls progress whenever the other node reports that it has read more. A
+// blocked Write does not show that, because the kernel wakes it only after megabytes have been read.
+func (c *Conn) WatchProgress(progress func()) error {
 	defer c.Close()
-	if _, err := io.Copy(io.Discard, c.In); err != nil {
-		return err
+	for {
+		pulse, err := c.In.ReadByte()
+		if err != nil {
+			return err
+		}
+		if pulse == pulseProgress {
+			progress()
+		}
 	}
-	return io.EOF
 }

@@ -38,6 +38,7 @@ func TestFramesArePinned(t *testing.T) {
 	f := golden.Open(t)
 	pinHandshakes(t, f)
 	pinRelay(f)
+	pinProgress(t, f)
 	pulses := record(nil)
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), KeepAlive*3/2)
@@ -112,4 +113,22 @@ func pinRelay(f *golden.Frames) {
 	_, err := NewRelay(newConn(sender, unsecured), nil).Write(make([]byte, 1<<17))
 	f.Must(err)
 	f.Check("header of the largest frameData", sender.sent[:relayHeader])
+}
+
+// pinProgress pins two pulses, of which only the first follows a read.
+func pinProgress(t *testing.T, f *golden.Frames) {
+	pulses := record([]byte("rows"))
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), KeepAlive*5/2)
+		defer cancel()
+		c := newConn(pulses, unsecured)
+		if _, err := c.In.ReadByte(); err != nil {
+			t.Fatal(err)
+		}
+		c.Pulse(ctx)
+	})
+	const name = "pulse with progress"
+	reports := 0
+	f.Equal(name, newConn(record(f.Check(name, pulses.sent)), unsecured).WatchProgress(func() { reports++ }), io.EOF)
+	f.Equal(name, reports, 1)
 }

@@ -24,8 +24,9 @@ type Network interface {
 	// call the replica.
 	Send(to uint64, m Message) bool
 	// OpenSnapshot connects to Replica.ReceiveSnapshot of a node. wait returns when that node has
-	// closed the connection. The connection closes when ctx ends.
-	OpenSnapshot(ctx context.Context, to uint64) (w io.Writer, wait func(), err error)
+	// closed the connection. The connection closes when ctx ends. progress is called, from any
+	// goroutine, when that node reports that it has read more.
+	OpenSnapshot(ctx context.Context, to uint64, progress func()) (w io.Writer, wait func(), err error)
 	// Peers returns the latest reports of the reachable nodes. It must not call the replica.
 	Peers() []Report
 }

@@ -139,7 +139,7 @@ func (e *endpoint) deliver(target *Replica, m Message) {
 	}
 }
 
-func (e *endpoint) OpenSnapshot(ctx context.Context, to uint64) (io.Writer, func(), error) {
+func (e *endpoint) OpenSnapshot(ctx context.Context, to uint64, _ func()) (io.Writer, func(), error) {
 	from, into := io.Pipe()
 	context.AfterFunc(ctx, func() { _ = from.Close() })
 	done := make(chan struct{})

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net/http/httputil"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -129,14 +131,23 @@ func (r *Replica) startSnapshot(request *pb.Message) {
 
 // sendSnapshot returns when the receiver has installed the snapshot, or has given up.
 func (r *Replica) sendSnapshot(ctx context.Context, cluster uint64, request *pb.Message) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	if err := acquire(ctx, r.sending); err != nil {
 		return err
 	}
 	release := sync.OnceFunc(func() { <-r.sending })
 	defer release()
-	w, wait, err := r.Network.OpenSnapshot(ctx, request.GetTo())
+	patience := StallFactor * time.Duration(r.Limits.ClusterDiskWriteMs) * time.Millisecond
+	var writing atomic.Bool // the receiver's reports outlast the writes, and its installation has no time limit
+	stall := r.Clock.AfterFunc(patience, func() {
+		if writing.Load() {
+			cancel(fmt.Errorf("the node has read nothing for %v (%d times cluster_disk_write_ms)", patience, StallFactor))
+		}
+	})
+	defer stall.Stop()
+	progress := func() { stall.Reset(patience) }
+	w, wait, err := r.Network.OpenSnapshot(ctx, request.GetTo(), progress)
 	if err != nil {
 		return err
 	}
@@ -144,13 +155,13 @@ func (r *Replica) sendSnapshot(ctx context.Context, cluster uint64, request *pb.
 	if err != nil {
 		return err
 	}
-	patience := StallFactor * time.Duration(r.Limits.ClusterDiskWriteMs) * time.Millisecond
-	stall := r.Clock.AfterFunc(patience, cancel)
-	err = writeSnapshot(progressing{w, func() { stall.Reset(patience) }}, cluster, request, m)
-	stall.Stop()
+	progress()
+	writing.Store(true)
+	err = writeSnapshot(progressing{w, progress}, cluster, request, m)
+	writing.Store(false)
 	r.must(m.Close())
 	if err != nil {
-		return err
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	release()
 	wait()

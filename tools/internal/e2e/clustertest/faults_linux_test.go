@@ -246,9 +246,32 @@ func (r *trial) slowFsync(victims []*localcluster.Node) func() {
 
 // slowElection kills a node while every other one needs longer for an fsync than an election usually takes.
 func (r *trial) slowElection(victims []*localcluster.Node) func() {
+	r.awaitCatchUp()
 	r.tell(victims[1:], "fsync", slowFsync)
 	victims[0].Kill()
 	return func() { r.tell(victims[1:], "fsync", 0) }
+}
+
+// awaitCatchUp waits until every node has applied what any has now. A node stays ready through a short partition, which
+// outruns the test's short log, and a snapshot onto a slow disk takes longer than pauseMax.
+func (r *trial) awaitCatchUp() {
+	var target uint64
+	for _, n := range r.Nodes {
+		r.await(func() error {
+			status, err := n.Status(r.t.Context())
+			target = max(target, status.Applied)
+			return err
+		})
+	}
+	for _, n := range r.Nodes {
+		r.await(func() error {
+			status, err := n.Status(r.t.Context())
+			if err == nil && status.Applied < target {
+				return fmt.Errorf("node %s has applied %d of %d entries", n.Name, status.Applied, target)
+			}
+			return err
+		})
+	}
 }
 
 // narrowLink restarts a node behind a narrow link, and stops another one as soon as /readyz allows it.

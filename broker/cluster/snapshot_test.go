@@ -1,0 +1,53 @@
+package cluster_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// withLargeSnapshot starts a follower that needs a snapshot of more than the sockets buffer. Each of its
+// large writes takes the given time.
+func withLargeSnapshot(t *testing.T, writeTakes time.Duration, test func(w *world, leader, behind *node)) {
+	simulate(t, 1, func(w *world) {
+		const valueBytes = 50_000
+		w.limits = func(c *config.Config) { c.Limits.ClusterLogEntriesMax = 8 }
+		w.found("a", "b", "c")
+		leader := w.awaitLeader()
+		c, behind := w.connect("filler", leader), w.others(leader)[0]
+		w.kill(behind)
+		for i := range 3 * socketBytes / 2 / valueBytes {
+			w.must(c.KV().Put(background, keyspace, fmt.Sprint(i), make([]byte, valueBytes), nil))
+		}
+		behind.disk.onWrite = func(batches []store.Batch) {
+			if len(batches[0]) > 10 {
+				pass(writeTakes)
+			}
+		}
+		w.start(behind)
+		test(w, leader, behind)
+	})
+}
+
+func TestSlowDiskReceivesItsSnapshot(t *testing.T) {
+	withLargeSnapshot(t, 15*time.Second, func(w *world, leader, behind *node) {
+		target := leader.Describe().Applied
+		pass(2 * time.Minute)
+		w.await("the snapshot", func() bool { return behind.Describe().Applied >= target })
+		if failed := leader.log.count("snapshot not sent") + behind.log.count("snapshot not received"); failed > 0 {
+			w.Errorf("the nodes have logged %d failed transfers", failed)
+		}
+	})
+}
+
+func TestHungDiskEndsItsSnapshot(t *testing.T) {
+	withLargeSnapshot(t, 30*time.Second, func(w *world, leader, behind *node) {
+		w.await("the reason in the leader's log", func() bool { return leader.log.count("read nothing for 20s") > 0 })
+		behind.disk.set(func(d *disk) { d.onWrite = nil })
+		target := leader.Describe().Applied
+		w.await("the next snapshot", func() bool { return behind.Describe().Applied >= target })
+	})
+}
