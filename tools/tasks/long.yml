@@ -43,7 +43,7 @@ tasks:
   long:kills:
     desc: Kill fitzd KILLS times (default 1000) under writers, and as often under transactions
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 -run "^Test(Killed|BankUnderKills)$" ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}'
+      - '{{.GOTEST}} -show kills -- {{.LONG_FLAGS}} -count 1 -run "^Test(Killed|BankUnderKills)$" ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}'
 
   long:vault:
     desc: Test fitzd against a real Vault; needs micromamba
