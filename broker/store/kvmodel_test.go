@@ -18,6 +18,7 @@ type kvModel struct {
 	sessions     []*storetest.Session // the first ones of each family are subscribed to everything, and do nothing else
 	hints        [families][]wire.KVNotify
 	transactions []*transaction // of the whole lifetime
+	resumed      []*transaction // their BEGIN has waited for a COMMIT that is done
 }
 
 type transaction struct {
@@ -116,20 +117,45 @@ func persistence(sync bool) wire.KVPersistence {
 	return wire.KVPersistenceBuffered
 }
 
+func (k *kvModel) count(chosen func(*transaction) bool) int64 { return int64(len(k.open(chosen))) }
+
+func (k *kvModel) lacksSlot(t *transaction) bool {
+	return k.count(func(o *transaction) bool { return o.session == t.session }) == k.world.Limits.KVTxPerSessionMax ||
+		k.count(func(o *transaction) bool { return o.family == t.family }) == k.world.Limits.KVTxPerFamilyMax
+}
+
+// decideResumed checks the BEGINs that have waited. They are concurrent, so any of them may get the last slot (K-15),
+// and one that got none is checked after the others have taken theirs.
+func (k *kvModel) decideResumed() {
+	var busy []*transaction
+	for _, t := range k.resumed {
+		switch {
+		case !slices.Contains(k.sessions, t.session): // it has ended while the BEGIN waited
+		case t.begin.Result(nil) == wire.CodeKVBusy:
+			busy = append(busy, t)
+		default:
+			k.decideBegin(t)
+		}
+	}
+	for _, t := range busy {
+		if !k.lacksSlot(t) {
+			k.Fatalf("a BEGIN of %v got KV_BUSY although a slot is free", t.place)
+		}
+	}
+	k.resumed = nil
+}
+
 // decideBegin is K-02, K-03, K-15 and K-21.
 func (k *kvModel) decideBegin(t *transaction) {
-	count := func(chosen func(*transaction) bool) int64 { return int64(len(k.open(chosen))) }
 	limits, now := &k.world.Limits, k.world.Clock.Now()
 	switch at := slices.IndexFunc(k.transactions, func(o *transaction) bool { return o.committing && o.place == t.place }); {
-	case !slices.Contains(k.sessions, t.session): // it has ended while the BEGIN waited
 	case at >= 0:
 		if k.transactions[at].behind = append(k.transactions[at].behind, t); t.begin.Answered() {
 			k.Fatal("a BEGIN has not waited for the COMMIT of its route")
 		}
-	case !t.readOnly && count(func(o *transaction) bool { return o.place == t.place && !o.readOnly }) > 0:
+	case !t.readOnly && k.count(func(o *transaction) bool { return o.place == t.place && !o.readOnly }) > 0:
 		k.expect(t.begin, wire.CodeKVIsolationConflict, nil)
-	case count(func(o *transaction) bool { return o.session == t.session }) == limits.KVTxPerSessionMax,
-		count(func(o *transaction) bool { return o.family == t.family }) == limits.KVTxPerFamilyMax:
+	case k.lacksSlot(t):
 		k.expect(t.begin, wire.CodeKVBusy, nil)
 	default:
 		var reply wire.KVBeginReply
@@ -299,9 +325,7 @@ func (k *kvModel) commit(o operation) {
 	k.note(&change{place: o.place, content: o.content, request: r, session: o.session, sync: sync, done: func() {
 		o.committing = false
 		k.hints[o.family-1] = append(k.hints[o.family-1], wire.KVNotify{ConcreteRoute: o.place.route, MutationCount: uint64(o.mutations)})
-		for _, t := range o.behind {
-			k.decideBegin(t)
-		}
+		k.resumed = append(k.resumed, o.behind...)
 	}})
 }
 

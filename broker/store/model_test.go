@@ -201,6 +201,7 @@ func (m *model) settle() {
 			m.Fatalf("a change of %v is answered although the disk is stalled", c.place)
 		}
 	}
+	m.kv.decideResumed()
 	if m.world.Dark() {
 		panic(powerFailed{})
 	}
