@@ -1412,7 +1412,7 @@ bounds:
      because: "A node that is down must not fill the memory of the others."}
   cluster_snapshots_max:
     {default: 1, unit: "snapshots being sent", scope: "node", chosen_by: peer, reaction: defer,
-     beyond: "other nodes wait",
+     beyond: "transfers take turns; one that waits for its receiver does not count",
      because: "A snapshot reads all data while the leader serves clients."}
   cluster_handshakes_max:
     {default: 256, unit: "connections before their hello", scope: "cluster listener", chosen_by: peer, reaction: evict,

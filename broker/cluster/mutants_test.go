@@ -103,6 +103,8 @@ var mutants = []struct{ name, file, find, put, pkg, killedBy string }{
 		"cluster", "TestSlowDiskReceivesItsSnapshot"},
 	{"snapshot: every pulse counts as progress", "cluster/link/conn.go", "consumed.Swap(false)", "consumed.Load()",
 		"cluster", "TestHungDiskEndsItsSnapshot"},
+	{"snapshot: a slow receiver keeps its slot", "cluster/replica/snapshot.go", "\t<-w.slots\n\tn, err := w.Writer.Write(b)\n",
+		"\tn, err := w.Writer.Write(b)\n\tw.wrote()\n\tif true {\n\t\treturn n, err\n\t}\n", "cluster", "TestSlowDiskDelaysNoOtherSnapshot"},
 	{"catch-up: applied in one write", "cluster/replica/log.go", "payloads > bounds.ClusterAppendBytesMax", "payloads > bounds.ClusterBatchBytesMax",
 		"cluster/replica", "TestBacklogIsAppliedInSmallWrites"},
 	{"elections: no backoff", "cluster/replica/election.go", "2*r.election.timeout", "r.election.timeout",

@@ -11,11 +11,11 @@ import (
 
 // withLargeSnapshot starts a follower that needs a snapshot of more than the sockets buffer. Each of its
 // large writes takes the given time.
-func withLargeSnapshot(t *testing.T, writeTakes time.Duration, test func(w *world, leader, behind *node)) {
+func withLargeSnapshot(t *testing.T, nodes int, writeTakes time.Duration, test func(w *world, leader, behind *node)) {
 	simulate(t, 1, func(w *world) {
 		const valueBytes = 50_000
 		w.limits = func(c *config.Config) { c.Limits.ClusterLogEntriesMax = 8 }
-		w.found("a", "b", "c")
+		w.found([]string{"a", "b", "c", "d", "e"}[:nodes]...)
 		leader := w.awaitLeader()
 		c, behind := w.connect("filler", leader), w.others(leader)[0]
 		w.kill(behind)
@@ -32,11 +32,15 @@ func withLargeSnapshot(t *testing.T, writeTakes time.Duration, test func(w *worl
 	})
 }
 
+//fitz:tier bulky
 func TestSlowDiskReceivesItsSnapshot(t *testing.T) {
-	withLargeSnapshot(t, 15*time.Second, func(w *world, leader, behind *node) {
+	withLargeSnapshot(t, 3, 15*time.Second, func(w *world, leader, behind *node) {
 		target := leader.Describe().Applied
+		pass(time.Second)
+		w.kill(w.others(leader)[1]) // the majority needs the slow node
 		pass(2 * time.Minute)
 		w.await("the snapshot", func() bool { return behind.Describe().Applied >= target })
+		w.expectWrite(resumeTime, leader, behind)
 		if failed := leader.log.count("snapshot not sent") + behind.log.count("snapshot not received"); failed > 0 {
 			w.Errorf("the nodes have logged %d failed transfers", failed)
 		}
@@ -44,10 +48,25 @@ func TestSlowDiskReceivesItsSnapshot(t *testing.T) {
 }
 
 func TestHungDiskEndsItsSnapshot(t *testing.T) {
-	withLargeSnapshot(t, 30*time.Second, func(w *world, leader, behind *node) {
-		w.await("the reason in the leader's log", func() bool { return leader.log.count("read nothing for 20s") > 0 })
+	withLargeSnapshot(t, 3, 30*time.Second, func(w *world, leader, behind *node) {
+		w.await("the reason in the leader's log", func() bool { return leader.log.count("no progress for 20s") > 0 })
 		behind.disk.set(func(d *disk) { d.onWrite = nil })
 		target := leader.Describe().Applied
 		w.await("the next snapshot", func() bool { return behind.Describe().Applied >= target })
+	})
+}
+
+//fitz:tier bulky
+func TestSlowDiskDelaysNoOtherSnapshot(t *testing.T) {
+	withLargeSnapshot(t, 5, 15*time.Second, func(w *world, leader, _ *node) {
+		healthy := w.others(leader)[1]
+		pass(time.Second)
+		w.wipe(healthy)
+		target := leader.Describe().Applied
+		w.start(healthy)
+		pass(5 * time.Second)
+		if applied := healthy.Describe().Applied; applied < target {
+			w.Errorf("the healthy node has applied %d of %d entries", applied, target)
+		}
 	})
 }

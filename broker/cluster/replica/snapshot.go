@@ -133,16 +133,11 @@ func (r *Replica) startSnapshot(request *pb.Message) {
 func (r *Replica) sendSnapshot(ctx context.Context, cluster uint64, request *pb.Message) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if err := acquire(ctx, r.sending); err != nil {
-		return err
-	}
-	release := sync.OnceFunc(func() { <-r.sending })
-	defer release()
 	patience := StallFactor * time.Duration(r.Limits.ClusterDiskWriteMs) * time.Millisecond
 	var writing atomic.Bool // the receiver's reports outlast the writes, and its installation has no time limit
 	stall := r.Clock.AfterFunc(patience, func() {
 		if writing.Load() {
-			cancel(fmt.Errorf("the node has read nothing for %v (%d times cluster_disk_write_ms)", patience, StallFactor))
+			cancel(fmt.Errorf("the node has shown no progress for %v (%d times cluster_disk_write_ms)", patience, StallFactor))
 		}
 	})
 	defer stall.Stop()
@@ -151,13 +146,18 @@ func (r *Replica) sendSnapshot(ctx context.Context, cluster uint64, request *pb.
 	if err != nil {
 		return err
 	}
+	if err := acquire(ctx, r.sending); err != nil {
+		return err
+	}
+	release := sync.OnceFunc(func() { <-r.sending })
+	defer release()
 	m, err := r.openMoment()
 	if err != nil {
 		return err
 	}
 	progress()
 	writing.Store(true)
-	err = writeSnapshot(progressing{w, progress}, cluster, request, m)
+	err = writeSnapshot(snapshotWriter{w, r.sending, progress}, cluster, request, m)
 	writing.Store(false)
 	r.must(m.Close())
 	if err != nil {
@@ -170,19 +170,23 @@ func (r *Replica) sendSnapshot(ctx context.Context, cluster uint64, request *pb.
 	return nil
 }
 
-// StallFactor times cluster_disk_write_ms without progress ends a transfer, which pins deleted data and
-// keeps other nodes from theirs.
+// StallFactor times cluster_disk_write_ms without progress ends a transfer, which pins deleted data.
 const StallFactor = 10
 
-// progressing is a writer that reports each write.
-type progressing struct {
+// snapshotWriter reports each write, and releases its transfer's slot of cluster_snapshots_max meanwhile.
+// So the limit applies to reading the leader's data, and a slow receiver delays no other node.
+type snapshotWriter struct {
 	io.Writer
+	slots chan struct{}
 	wrote func()
 }
 
-func (p progressing) Write(b []byte) (int, error) {
-	defer p.wrote()
-	return p.Writer.Write(b)
+func (w snapshotWriter) Write(b []byte) (int, error) {
+	<-w.slots
+	n, err := w.Writer.Write(b)
+	w.slots <- struct{}{}
+	w.wrote()
+	return n, err
 }
 
 func writeSnapshot(w io.Writer, cluster uint64, request *pb.Message, m moment) error {

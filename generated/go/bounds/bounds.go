@@ -837,7 +837,8 @@ const (
 	// ClusterLogEntriesMax: applied entries, per node. An operator may change it. Beyond it: the oldest entries are
 	// deleted, and a node that needs them gets a snapshot.
 	ClusterLogEntriesMax = 1000000
-	// ClusterSnapshotsMax: snapshots being sent, per node. Beyond it: other nodes wait.
+	// ClusterSnapshotsMax: snapshots being sent, per node. Beyond it: transfers take turns; one that waits for its receiver
+	// does not count.
 	ClusterSnapshotsMax = 1
 	// ClusterHandshakesMax: connections before their hello, per cluster listener. Beyond it: the oldest of them is reset.
 	ClusterHandshakesMax = 256
@@ -1289,7 +1290,7 @@ var All = []Bound{
 	{Name: "cluster_queue_messages_max", Default: ClusterQueueMessagesMax, Unit: "queued messages", Scope: "link to one node", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "further messages are dropped", Because: "Raft repeats lost messages, and a slow node must not block the others."},
 	{Name: "cluster_log_bytes_max", Default: ClusterLogBytesMax, Least: 1, Unit: "bytes of applied entries, at most half of storage_reserve_bytes", Scope: "node", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot", Because: "A node that is down must not fill the disks of the others."},
 	{Name: "cluster_log_entries_max", Default: ClusterLogEntriesMax, Least: 1, Unit: "applied entries", Scope: "node", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest entries are deleted, and a node that needs them gets a snapshot", Because: "A node that is down must not fill the memory of the others."},
-	{Name: "cluster_snapshots_max", Default: ClusterSnapshotsMax, Unit: "snapshots being sent", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "other nodes wait", Because: "A snapshot reads all data while the leader serves clients."},
+	{Name: "cluster_snapshots_max", Default: ClusterSnapshotsMax, Unit: "snapshots being sent", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "transfers take turns; one that waits for its receiver does not count", Because: "A snapshot reads all data while the leader serves clients."},
 	{Name: "cluster_handshakes_max", Default: ClusterHandshakesMax, Unit: "connections before their hello", Scope: "cluster listener", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest of them is reset", Because: "Silent connections must not keep the other nodes out."},
 	{Name: "cluster_peers_max", Default: ClusterPeersMax, Unit: "node names known at once", Scope: "node", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "the link of a further name is closed", Because: "Other nodes must not choose how much a node remembers."},
 	{Name: "cluster_election_ms", Default: ClusterElectionMs, Least: 500, Unit: "ms without a leader's heartbeat", Scope: "node", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the voters start an election, one after the other; failed elections are retried with exponential backoff", Because: "A stall of under a second must not cause a failover, and writes must resume within 3 s of losing the leader."},
