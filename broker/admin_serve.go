@@ -8,7 +8,9 @@ import (
 
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/lease"
+	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
@@ -28,6 +30,8 @@ func (a *acceptor) serveAdmin(listener net.Listener, handler http.Handler) {
 			panic(http.ErrAbortHandler) // its connection is closed already
 		}
 		defer a.administering.leave()
+		// With a long send buffer a write resumes only after megabytes, so a slow reader would seem to have stalled.
+		transport.LimitUnsent(r.Context().Value(acceptedKey{}).(*transport.Accepted).Raw(), bounds.SessionUnsentBytes)
 		handler.ServeHTTP(w, r)
 	})))
 }
