@@ -87,8 +87,8 @@ func (c command) run(ctx context.Context, args []string) error {
 	return errors.Join(failures...)
 }
 
-// test runs go test once. Its exit status decides the result, except that named packages must have a test to run: go
-// test passes when a task's -run names a test that has been renamed.
+// test runs go test once. Its exit status decides the result, except that each named package must have a test to run:
+// go test passes when a task's -run names a test that has been renamed.
 func (c command) test(ctx context.Context, call call) error {
 	args := slices.Concat([]string{"test", "-json"}, call.filter, call.packages, call.flags)
 	cmd := exec.CommandContext(ctx, "go", args...)
@@ -104,8 +104,9 @@ func (c command) test(ctx context.Context, call call) error {
 	if err := errors.Join(p.read(events), cmd.Wait()); err != nil {
 		return err
 	}
-	if c.suite == "" && !p.ran {
-		return fmt.Errorf("no test ran in %s", strings.Join(call.packages, " "))
+	wildcard := strings.Contains(strings.Join(call.packages, " "), "...")
+	if c.suite == "" && !wildcard && len(p.empty) > 0 {
+		return fmt.Errorf("no test ran in %s", strings.Join(p.empty, " "))
 	}
 	return nil
 }

@@ -171,13 +171,13 @@ func TestFails(t *testing.T) { t.Run("sub", func(t *testing.T) { t.Error("wrong 
 }
 
 func TestPatternThatMatchesNoTestFails(t *testing.T) {
-	enterModule(t, map[string]string{"a/x_test.go": header + empty("New")})
+	enterModule(t, map[string]string{"a/x_test.go": header + empty("New"), "b/x_test.go": header + empty("Old")})
 	c := command{dir: ".", out: t.Output()}
-	if err := c.run(t.Context(), []string{"-vet=off", "-run", "TestNew", "./a"}); err != nil {
+	if err := c.run(t.Context(), []string{"-vet=off", "-run", "TestNew", "./..."}); err != nil {
 		t.Error(err)
 	}
-	err := c.run(t.Context(), []string{"-vet=off", "-run", "TestOld", "./a"})
-	if err == nil || err.Error() != "no test ran in ./a" {
+	err := c.run(t.Context(), []string{"-vet=off", "-run", "TestOld", "./a", "./b"})
+	if err == nil || err.Error() != "no test ran in m/a" {
 		t.Errorf("the run ended with %v", err)
 	}
 }

@@ -24,7 +24,7 @@ type printer struct {
 	call
 	held   map[string][]event // by package: the output of tests that are still running, and of the package itself
 	failed []string           // packages for which a command was printed
-	ran    bool               // a test has started
+	empty  []string           // packages whose tests were all filtered out
 }
 
 func (p *printer) read(events io.Reader) error {
@@ -52,11 +52,12 @@ var (
 
 func (p *printer) handle(e event) {
 	switch e.Action {
-	case "run":
-		p.ran = true
 	case "build-output":
 		fmt.Fprint(p.out, e.Output)
 	case "output":
+		if e.Test == "" && strings.HasSuffix(e.Output, " [no tests to run]\n") {
+			p.empty = append(p.empty, e.Package)
+		}
 		if e.Test == "" && strings.HasPrefix(e.Output, "ok  \t") || p.show != "" && strings.Contains(e.Output, p.show) {
 			fmt.Fprint(p.out, e.Output)
 		} else if !progress.MatchString(e.Output) {
@@ -98,8 +99,10 @@ const modulePath = "github.com/fitzwire/fitz/"
 // repeat returns the shell command that runs a failed test or package again.
 func (p *printer) repeat(e event) string {
 	words := []string{"go", "test"}
-	if chosen := os.Getenv(languages.Variable); chosen != "" {
-		words = slices.Insert(words, 0, languages.Variable+"="+chosen)
+	for _, name := range []string{languages.Variable, "FITZ_SCHEDULES", "FITZ_REQUESTS"} { // tasks set these
+		if value := os.Getenv(name); value != "" {
+			words = slices.Insert(words, 0, name+"="+value)
+		}
 	}
 	if p.dir != "." {
 		words = append(words, "-C", p.dir)
