@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/cluster/link"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -148,7 +149,7 @@ func TestFileIsCopiedWhileItIsUploaded(t *testing.T) {
 		}
 		w.net.change(func() { // the copies continue on new connections
 			for c := range w.net.conns {
-				if c.files {
+				if c.kind == link.Files {
 					c.abort()
 					c.peer.abort()
 				}

@@ -8,9 +8,12 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/fitzwire/fitz/broker/cluster/link"
 )
 
 // network is TCP in memory, on the time of a synctest bubble. Each connection has delays of its own,
@@ -199,17 +202,16 @@ type segment struct {
 
 type conn struct {
 	*host
-	peer           *conn
-	betweenNodes   bool
-	appends, files bool // its hello has that kind
-	snapshot       bool // likewise
-	in             []segment
-	unread         int // bytes of in
-	changed        chan struct{}
-	deadline       time.Time
-	abrupt         bool
-	ended          bool // its sending side
-	closed         bool
+	peer         *conn
+	betweenNodes bool
+	kind         link.Kind // of the hello that it has sent
+	in           []segment
+	unread       int // bytes of in
+	changed      chan struct{}
+	deadline     time.Time
+	abrupt       bool
+	ended        bool // its sending side
+	closed       bool
 }
 
 func (h *host) newConn() *conn {
@@ -266,7 +268,8 @@ func (c *conn) tryRead(p []byte) (n int, wait time.Duration, err error) {
 			return 0, 0, os.ErrDeadlineExceeded
 		}
 	}
-	if len(c.in) == 0 || c.blocked[[2]string{c.peer.name, c.name}] || c.clogged && c.peer.appends || c.filesClogged && c.peer.files {
+	if len(c.in) == 0 || c.blocked[[2]string{c.peer.name, c.name}] ||
+		c.clogged && c.peer.kind == link.Appends || c.filesClogged && c.peer.kind == link.Files {
 		return 0, wait, nil
 	}
 	next := &c.in[0]
@@ -291,7 +294,7 @@ const socketBytes = 6 << 20
 func (c *conn) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for limit := socketBytes; c.snapshot && c.peer.unread > limit && !c.closed && !c.dead; limit = socketBytes * 2 / 3 {
+	for limit := socketBytes; c.kind == link.Snapshot && c.peer.unread > limit && !c.closed && !c.dead; limit = socketBytes * 2 / 3 {
 		c.mu.Unlock()
 		pass(10 * time.Millisecond)
 		c.mu.Lock()
@@ -337,12 +340,14 @@ func (c *conn) writePacket(p []byte) (int, error) {
 		return 0, syscall.EPIPE
 	}
 	if len(p) > 0 {
-		c.appends = c.appends || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"appends"`))
-		c.files = c.files || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"files"`))
-		c.snapshot = c.snapshot || bytes.HasPrefix(p, []byte("fitz node")) && bytes.Contains(p, []byte(`"kind":"snapshot"`))
+		if bytes.HasPrefix(p, []byte("fitz node")) {
+			_, rest, _ := strings.Cut(string(p), `"kind":"`)
+			kind, _, _ := strings.Cut(rest, `"`)
+			c.kind = link.Kind(kind)
+		}
 		c.send(segment{bytes: append([]byte(nil), p...)})
 	}
-	if c.appends {
+	if c.kind == link.Appends {
 		c.appended[c.peer.name] += len(p)
 	}
 	return len(p), nil

@@ -84,14 +84,9 @@ func (w *world) expectWrite(limit time.Duration, nodes ...*node) {
 // node, it must catch up on at most 1.5 times those bytes.
 func (w *world) expectCatchUpOnce(behind *node, megabytes int, restart func()) {
 	w.Helper()
-	const valueBytes = 50_000
 	w.kill(behind)
-	leader := w.awaitLeader()
-	c, missing := w.connect("filler", leader), megabytes*1_000_000
-	for i := range missing / valueBytes {
-		w.must(c.KV().Put(background, keyspace, fmt.Sprint("filler", i), make([]byte, valueBytes), nil))
-	}
-	w.must(c.Close())
+	leader, missing := w.awaitLeader(), megabytes*1_000_000
+	w.fillKeyspace(leader, missing)
 	target := leader.Describe().Applied
 	w.net.change(func() { clear(w.net.appended) })
 	restart()
@@ -106,4 +101,15 @@ func (w *world) expectCatchUpOnce(behind *node, megabytes int, restart func()) {
 	if w.Logf("%d bytes were sent for %d", sent, missing); sent < missing || sent > missing*3/2 {
 		w.Fatal("catch-up was not sent once")
 	}
+}
+
+// fillKeyspace writes that many bytes of values through a node.
+func (w *world) fillKeyspace(through *node, size int) {
+	w.Helper()
+	const valueBytes = 50_000
+	c := w.connect("filler", through)
+	for i := range size / valueBytes {
+		w.must(c.KV().Put(background, keyspace, fmt.Sprint("filler", i), make([]byte, valueBytes), nil))
+	}
+	w.must(c.Close())
 }

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -13,15 +12,12 @@ import (
 // large writes takes the given time.
 func withLargeSnapshot(t *testing.T, nodes int, writeTakes time.Duration, test func(w *world, leader, behind *node)) {
 	simulate(t, 1, func(w *world) {
-		const valueBytes = 50_000
 		w.limits = func(c *config.Config) { c.Limits.ClusterLogEntriesMax = 8 }
 		w.found([]string{"a", "b", "c", "d", "e"}[:nodes]...)
 		leader := w.awaitLeader()
-		c, behind := w.connect("filler", leader), w.others(leader)[0]
+		behind := w.others(leader)[0]
 		w.kill(behind)
-		for i := range 3 * socketBytes / 2 / valueBytes {
-			w.must(c.KV().Put(background, keyspace, fmt.Sprint(i), make([]byte, valueBytes), nil))
-		}
+		w.fillKeyspace(leader, 3*socketBytes/2)
 		behind.disk.onWrite = func(batches []store.Batch) {
 			if len(batches[0]) > 10 {
 				pass(writeTakes)

@@ -38,14 +38,7 @@ func TestFramesArePinned(t *testing.T) {
 	f := golden.Open(t)
 	pinHandshakes(t, f)
 	pinRelay(f)
-	pinProgress(t, f)
-	pulses := record(nil)
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), KeepAlive*3/2)
-		defer cancel()
-		newConn(pulses, unsecured).Pulse(ctx)
-	})
-	f.Equal("pulse", newConn(record(f.Check("pulse", pulses.sent)), unsecured).Watch(), io.EOF)
+	pinPulses(t, f)
 	f.RequireConstants("Kind")
 	f.RequireConstants("frame")
 	f.RequireFields(Hello{}, Client{}, Policy{}, reply{})
@@ -115,20 +108,26 @@ func pinRelay(f *golden.Frames) {
 	f.Check("header of the largest frameData", sender.sent[:relayHeader])
 }
 
-// pinProgress pins two pulses, of which only the first follows a read.
-func pinProgress(t *testing.T, f *golden.Frames) {
-	pulses := record([]byte("rows"))
+// pinPulses pins a pulse alone, and two pulses of which only the first follows a read.
+func pinPulses(t *testing.T, f *golden.Frames) {
+	const name = "pulse with progress"
+	reports := 0
+	f.Equal(name, newConn(record(f.Check(name, pulsesAfter(t, "rows", 2))), unsecured).WatchProgress(func() { reports++ }), io.EOF)
+	f.Equal(name, reports, 1)
+	f.Equal("pulse", newConn(record(f.Check("pulse", pulsesAfter(t, "", 1))), unsecured).Watch(), io.EOF)
+}
+
+// pulsesAfter returns the first pulses of a connection that has read a text.
+func pulsesAfter(t *testing.T, text string, count int) []byte {
+	pulses := record([]byte(text))
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), KeepAlive*5/2)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(count)*KeepAlive+KeepAlive/2)
 		defer cancel()
 		c := newConn(pulses, unsecured)
-		if _, err := c.In.ReadByte(); err != nil {
+		if _, err := c.In.Discard(len(text)); err != nil {
 			t.Fatal(err)
 		}
 		c.Pulse(ctx)
 	})
-	const name = "pulse with progress"
-	reports := 0
-	f.Equal(name, newConn(record(f.Check(name, pulses.sent)), unsecured).WatchProgress(func() { reports++ }), io.EOF)
-	f.Equal(name, reports, 1)
+	return pulses.sent
 }
