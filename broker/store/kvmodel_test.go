@@ -119,6 +119,10 @@ func persistence(sync bool) wire.KVPersistence {
 
 func (k *kvModel) count(chosen func(*transaction) bool) int64 { return int64(len(k.open(chosen))) }
 
+func (k *kvModel) conflicts(t *transaction) bool {
+	return !t.readOnly && k.count(func(o *transaction) bool { return o.place == t.place && !o.readOnly }) > 0
+}
+
 func (k *kvModel) lacksSlot(t *transaction) bool {
 	return k.count(func(o *transaction) bool { return o.session == t.session }) == k.world.Limits.KVTxPerSessionMax ||
 		k.count(func(o *transaction) bool { return o.family == t.family }) == k.world.Limits.KVTxPerFamilyMax
@@ -131,7 +135,7 @@ func (k *kvModel) decideResumed() {
 	for _, t := range k.resumed {
 		switch {
 		case !slices.Contains(k.sessions, t.session): // it has ended while the BEGIN waited
-		case t.begin.Result(nil) == wire.CodeKVBusy:
+		case t.begin.Result(nil) == wire.CodeKVBusy && !k.conflicts(t):
 			busy = append(busy, t)
 		default:
 			k.decideBegin(t)
@@ -153,7 +157,7 @@ func (k *kvModel) decideBegin(t *transaction) {
 		if k.transactions[at].behind = append(k.transactions[at].behind, t); t.begin.Answered() {
 			k.Fatal("a BEGIN has not waited for the COMMIT of its route")
 		}
-	case !t.readOnly && k.count(func(o *transaction) bool { return o.place == t.place && !o.readOnly }) > 0:
+	case k.conflicts(t):
 		k.expect(t.begin, wire.CodeKVIsolationConflict, nil)
 	case k.lacksSlot(t):
 		k.expect(t.begin, wire.CodeKVBusy, nil)
