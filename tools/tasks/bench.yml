@@ -5,7 +5,10 @@ tasks:
   bench:
     desc: Run the benchmarks, each with its baseline; arguments after -- go to go test
     cmds:
-      - go test -run '^$' -bench . -benchmem -timeout 60m {{.CLI_ARGS}} ./codegen/... ./sdk-templates/go/runtime/... ./generated/go/... ./broker/... ./fitztest/... ./tools/...
+      # tools/connect is another module, whose benchmarks run in bench:connectors.
+      - |
+        packages=$(git grep --untracked -l '^func Benchmark' -- '*_test.go' ':!tools/connect' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+        go test {{.LONG_FLAGS}} -run '^$' -bench . -benchmem $packages {{.CLI_ARGS}}
 
   bench:smoke:
     desc: Run every benchmark once, as a smoke test
