@@ -74,9 +74,10 @@ func compile(t *testing.T, l *languages.Language, dir string, files []output.Fil
 	}
 }
 
+// importAll imports both clients and all generated modules. The adapters have no generated code, and need their frameworks.
 const importAll = `
 import importlib, pkgutil, fitzwire.sync
-for module in pkgutil.walk_packages(fitzwire.__path__, "fitzwire."):
+for module in pkgutil.walk_packages(fitzwire._gen.__path__, "fitzwire._gen."):
     importlib.import_module(module.name)
 `
 

@@ -2,6 +2,7 @@ package nametest
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"regexp"
 	"slices"
@@ -19,11 +20,18 @@ const (
 	indexFile = "spec/fitz.yaml"
 	queueFile = "spec/domains/queue.yaml"
 	trialFile = "spec/domains/trial.yaml"
-
-	// chunkSize limits the names in one record, because Pyright gives up on a function with many more branches.
-	// A domain has only one push, so that has all its names.
-	chunkSize = 200
 )
+
+// chunkSize limits the names in one record, because Pyright's time grows much faster than the branches of a function.
+func chunkSize(role string) int {
+	switch role {
+	case "push": // a domain has only one
+		return math.MaxInt
+	case "variant": // each branch narrows the whole union
+		return 25
+	}
+	return 100
+}
 
 // roles are the places that a name can have, as the templates in testdata call them.
 var roles = []string{
@@ -147,7 +155,7 @@ func (p probes) chunks(roles ...string) (all []*chunk) {
 			seen[name] = true
 			stem := strings.TrimPrefix(fold(name), "has") // Go has HasX alongside an optional X
 			i := slices.IndexFunc(chunks, func(c *chunk) bool {
-				return (len(c.Names) < chunkSize || role == "push") && !c.stems[stem]
+				return len(c.Names) < chunkSize(role) && !c.stems[stem]
 			})
 			if i < 0 {
 				i = len(chunks)
