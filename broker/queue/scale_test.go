@@ -128,7 +128,10 @@ func TestManyDelaysInOneSecond(t *testing.T) {
 func TestWildcardIsFairOverManyQueues(t *testing.T) {
 	const rounds = 3
 	queues := size(1000, int(bounds.Default().QueueWildcardQueuesMax))
-	w := inMemory(t, func(l *bounds.Limits) { l.QueueWildcardQueuesMax = int64(queues) })
+	w := inMemory(t, func(l *bounds.Limits) {
+		l.QueueWildcardQueuesMax = int64(queues)
+		l.QueueReservationsPerSessionMax = int64(rounds*queues + 2) // the session completes nothing
+	})
 	s := w.session()
 	w.many(queues, func(int) *request { return s.offer(numbered(0), "deep", 0) })
 	w.many(rounds*queues, func(i int) *request { return s.offer(numbered(i/rounds), "m", 0) })
