@@ -246,7 +246,7 @@ tasks:
       - task: check:adapters
 
   test:fuzz:
-    desc: Run every fuzz target for FUZZTIME, a duration or an execution count (default 2000x), two at a time
+    desc: Run every fuzz target for FUZZTIME, a duration or a number of inputs beyond the seeds (default 2000x), two at a time
     vars:
       FUZZTIME: '{{.FUZZTIME | default "2000x"}}'
     cmds:

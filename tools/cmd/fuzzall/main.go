@@ -15,6 +15,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -25,7 +26,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	o := options{out: os.Stdout}
-	flag.StringVar(&o.fuzztime, "fuzztime", "30s", "time for each target, or a number of executions: `Nx`")
+	flag.StringVar(&o.fuzztime, "fuzztime", "30s", "time for each target, or a number of executions beyond its seeds: `Nx`")
 	flag.IntVar(&o.jobs, "jobs", max(2, runtime.NumCPU()), "targets at a time, each with one worker")
 	flag.StringVar(&o.only, "only", "", "run only targets whose name contains this text")
 	flag.Parse()
@@ -159,14 +160,25 @@ func (r result) line(t target, err error) string {
 	return fmt.Sprintf("fuzz %-32s %-40s %9d executions in %v %s", t.name, t.dir, r.execs, r.took.Round(time.Second), state)
 }
 
+// beyondSeeds fuzzes for a duration, or for a number of new inputs. Go counts the seeds as executions, so many of
+// them would use up the number. A run of one execution shows how many there are.
+func beyondSeeds(fuzztime string, fuzz func(fuzztime string) ([]byte, error)) ([]byte, error) {
+	digits, counted := strings.CutSuffix(fuzztime, "x")
+	count, err := strconv.ParseInt(digits, 10, 64)
+	if !counted || err != nil {
+		return fuzz(fuzztime) // Go rejects an invalid value
+	}
+	out, err := fuzz("1x")
+	if err != nil {
+		return out, err
+	}
+	return fuzz(fmt.Sprintf("%dx", count+seeds(out)))
+}
+
 // fuzz runs one target.
 func (o options) fuzz(ctx context.Context, root string, limit time.Duration, t target, program string) (r result, err error) {
 	began := time.Now()
 	defer func() { r.took = time.Since(began) }()
-	cache, err := os.MkdirTemp(filepath.Dir(program), "cache-")
-	if err != nil {
-		return r, err
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not over after %v", limit))
 	defer cancel()
 	start := func(args ...string) ([]byte, error) {
@@ -180,9 +192,15 @@ func (o options) fuzz(ctx context.Context, root string, limit time.Duration, t t
 	if err != nil {
 		return r, err
 	}
-	out, err := start("-test.run=^$", "-test.fuzz=^"+t.name+"$", "-test.fuzztime="+o.fuzztime, "-test.fuzzminimizetime=1x",
-		"-test.parallel=1", "-test.fuzzcachedir="+cache)
-	r.execs = executions(out)
+	out, err := beyondSeeds(o.fuzztime, func(fuzztime string) ([]byte, error) {
+		cache, err := os.MkdirTemp(filepath.Dir(program), "cache-")
+		if err != nil {
+			return nil, err
+		}
+		return start("-test.run=^$", "-test.fuzz=^"+t.name+"$", "-test.fuzztime="+fuzztime, "-test.fuzzminimizetime=1x",
+			"-test.parallel=1", "-test.fuzzcachedir="+cache)
+	})
+	r.execs = max(0, executions(out)-seeds(out))
 	after, listErr := t.corpus(root)
 	switch {
 	case ctx.Err() != nil:
@@ -194,7 +212,7 @@ func (o options) fuzz(ctx context.Context, root string, limit time.Duration, t t
 	case err != nil && !endedByDeadline(out, t.name):
 		return r, fmt.Errorf("%s in %s: %w\n%s", t.name, t.dir, err, out)
 	case r.execs == 0:
-		return r, fmt.Errorf("%s in %s was never executed\n%s", t.name, t.dir, out)
+		return r, fmt.Errorf("%s in %s ran no input beyond its seeds\n%s", t.name, t.dir, out)
 	case err == nil:
 		return r, nil
 	}

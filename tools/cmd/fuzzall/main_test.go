@@ -47,6 +47,17 @@ func TestTargetsRun(t *testing.T) {
 	}
 }
 
+func TestSeedsDoNotUseUpTheCount(t *testing.T) {
+	root := module(t, "func FuzzSeeded(f *testing.F) { for i := range 80 { f.Add(i) }; f.Fuzz(func(t *testing.T, n int) {}) }\n")
+	var out bytes.Buffer
+	if err := (options{fuzztime: "50x", jobs: 1, out: &out}).run(t.Context(), root); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(out.String(), ": 50 executions, no failure") {
+		t.Errorf("output %s", out.String())
+	}
+}
+
 // A target that fails does not keep others from running, and its input is told.
 func TestFailureIsFound(t *testing.T) {
 	root := module(t, good+"func FuzzBad(f *testing.F) { f.Fuzz(func(t *testing.T, b []byte) { if len(b) > 1 { t.Fatal(\"too long\") } }) }\n")

@@ -23,11 +23,19 @@ func (t target) corpus(root string) (string, error) {
 	return strings.Join(names, "\n"), err
 }
 
-var execsOf = regexp.MustCompile(`(?m)^fuzz: elapsed: .*, execs: (\d+) `)
+var (
+	execsOf = regexp.MustCompile(`(?m)^fuzz: elapsed: .*, execs: (\d+) `)
+	seedsOf = regexp.MustCompile(`(?m)^fuzz: elapsed: .*: \d+/(\d+) completed`)
+)
 
 // executions is the last number of executions that a run has printed.
-func executions(out []byte) int64 {
-	all := execsOf.FindAllSubmatch(out, -1)
+func executions(out []byte) int64 { return lastNumber(execsOf, out) }
+
+// seeds is the number of inputs that a run began with.
+func seeds(out []byte) int64 { return lastNumber(seedsOf, out) }
+
+func lastNumber(pattern *regexp.Regexp, out []byte) int64 {
+	all := pattern.FindAllSubmatch(out, -1)
 	if len(all) == 0 {
 		return 0
 	}
