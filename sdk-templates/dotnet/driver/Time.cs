@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Fitzwire.Testing;
 
@@ -19,7 +20,8 @@ internal sealed class Time
         new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Socket _far;
     private readonly int _ownSockets;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Queue<TaskCompletionSource> _waiting = new();
+    private readonly Lock _seedLock = new();
     private ulong? _seed; // null: any chance
 
     public Time()
@@ -31,6 +33,7 @@ internal sealed class Time
         _far = listener.Accept();
         listener.Dispose();
         _ownSockets = Sockets;
+        new Thread(SettleInTurn) { IsBackground = true }.Start();
     }
 
     /// <summary>How many sockets the clients have.</summary>
@@ -49,7 +52,7 @@ internal sealed class Time
     /// <summary>Returns a number from 0 to 1, without 1.</summary>
     public double Random()
     {
-        lock (_turn)
+        lock (_seedLock)
         {
             if (_seed is not { } state) return System.Random.Shared.NextDouble();
             // A linear congruential generator of 64 bits, of which the upper ones are good.
@@ -61,17 +64,32 @@ internal sealed class Time
     /// <summary>Waits until nothing can run and every write was handed to the network.</summary>
     public async Task<JsonObject> SettleAsync()
     {
-        await _turn.WaitAsync();
-        try
+        var settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_waiting)
         {
-            // On a thread of its own, because those of the pool must come to rest.
-            await Task.Factory.StartNew(Settle, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            _waiting.Enqueue(settled);
+            Monitor.Pulse(_waiting);
         }
-        finally
-        {
-            _turn.Release();
-        }
+        await settled.Task;
         return new() { ["virtual_ms"] = Math.Round(Clock.Now.TotalMilliseconds) };
+    }
+
+    /// <summary>
+    /// Runs outside the thread pool, which must come to rest. It blocks where it could yield, and its thread is started
+    /// once, because on a busy machine each yield and each start costs a whole time slice.
+    /// </summary>
+    private void SettleInTurn()
+    {
+        while (true)
+        {
+            TaskCompletionSource? next;
+            lock (_waiting)
+            {
+                while (!_waiting.TryDequeue(out next)) Monitor.Wait(_waiting);
+            }
+            Settle();
+            next.SetResult();
+        }
     }
 
     private void Settle()
@@ -84,9 +102,13 @@ internal sealed class Time
             _far.ReceiveAsync(new byte[1]).ContinueWith(_ => read.Set(), TaskScheduler.Default);
             _near.Send(new byte[1]);
             read.Wait();
-            while (!IsQuiet()) Thread.Yield();
+            while (!IsQuiet()) _ = SleepMicroseconds(20);
         }
     }
+
+    /// <summary>The shortest sleep of .NET is a millisecond, and a scenario settles thousands of times.</summary>
+    [DllImport("libc", EntryPoint = "usleep")]
+    private static extern int SleepMicroseconds(uint microseconds);
 
     /// <summary>Whether nothing runs on the thread pool or waits for it.</summary>
     private static bool IsQuiet()
