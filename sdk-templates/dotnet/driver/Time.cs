@@ -33,7 +33,7 @@ internal sealed class Time
         _far = listener.Accept();
         listener.Dispose();
         _ownSockets = Sockets;
-        new Thread(SettleInTurn) { IsBackground = true }.Start();
+        new Thread(SettleLoop) { IsBackground = true }.Start();
     }
 
     /// <summary>How many sockets the clients have.</summary>
@@ -75,10 +75,10 @@ internal sealed class Time
     }
 
     /// <summary>
-    /// Runs outside the thread pool, which must come to rest. It blocks where it could yield, and its thread is started
-    /// once, because on a busy machine each yield and each start costs a whole time slice.
+    /// Runs outside the thread pool, which must come to rest. It keeps its thread and sleeps
+    /// instead of yielding, because on a busy machine each start and each yield costs a time slice.
     /// </summary>
-    private void SettleInTurn()
+    private void SettleLoop()
     {
         while (true)
         {
@@ -87,8 +87,15 @@ internal sealed class Time
             {
                 while (!_waiting.TryDequeue(out next)) Monitor.Wait(_waiting);
             }
-            Settle();
-            next.SetResult();
+            try
+            {
+                Settle();
+                next.SetResult();
+            }
+            catch (SocketException error)
+            {
+                next.SetException(error);
+            }
         }
     }
 
@@ -106,7 +113,7 @@ internal sealed class Time
         }
     }
 
-    /// <summary>The shortest sleep of .NET is a millisecond, and a scenario settles thousands of times.</summary>
+    /// <summary>Thread.Sleep takes a millisecond, too long for thousands of settles.</summary>
     [DllImport("libc", EntryPoint = "usleep")]
     private static extern int SleepMicroseconds(uint microseconds);
 
