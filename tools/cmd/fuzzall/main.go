@@ -44,7 +44,7 @@ type options struct {
 	out      io.Writer
 }
 
-// slack is the real time that a target may take beyond its fuzzing: the seed corpus, and what earlier runs have kept in the cache.
+// slack is the real time that a target may take beyond its fuzzing, for its seed corpus.
 const slack = 5 * time.Minute
 
 func (o options) run(ctx context.Context, root string) error {
@@ -160,12 +160,12 @@ func (r result) line(t target, err error) string {
 	return fmt.Sprintf("fuzz %-32s %-40s %9d executions in %v %s", t.name, t.dir, r.execs, r.took.Round(time.Second), state)
 }
 
-// beyondSeeds fuzzes for a duration, or for a number of new inputs. Go counts the seeds as executions, so many of
-// them would use up the number. A run of one execution shows how many there are.
+// beyondSeeds fuzzes for a duration, or for a number of new inputs. Go counts the seeds as
+// executions, so they could use up the number. A run of one execution shows how many there are.
 func beyondSeeds(fuzztime string, fuzz func(fuzztime string) ([]byte, error)) ([]byte, error) {
 	digits, counted := strings.CutSuffix(fuzztime, "x")
 	count, err := strconv.ParseInt(digits, 10, 64)
-	if !counted || err != nil {
+	if !counted || err != nil || count < 1 {
 		return fuzz(fuzztime) // Go rejects an invalid value
 	}
 	out, err := fuzz("1x")

@@ -79,6 +79,7 @@ func TestMistakes(t *testing.T) {
 	}{
 		{options{fuzztime: "1x", jobs: 0}, "at least one"},
 		{options{fuzztime: "1x", jobs: 1, only: "Nothing"}, "no fuzz target"},
+		{options{fuzztime: "0x", jobs: 1}, "invalid value"},
 		{options{fuzztime: "soon", jobs: 1}, "invalid value"},
 	} {
 		c.o.out = &bytes.Buffer{}
