@@ -117,7 +117,7 @@ func pinPulses(t *testing.T, f *golden.Frames) {
 	f.Equal("pulse", newConn(record(f.Check("pulse", pulsesAfter(t, "", 1))), unsecured).Watch(), io.EOF)
 }
 
-// pulsesAfter returns the first pulses of a connection that has read a text.
+// pulsesAfter returns the first pulses of a connection that has read text.
 func pulsesAfter(t *testing.T, text string, count int) []byte {
 	pulses := record([]byte(text))
 	synctest.Test(t, func(t *testing.T) {

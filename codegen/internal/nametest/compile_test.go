@@ -74,11 +74,12 @@ func compile(t *testing.T, l *languages.Language, dir string, files []output.Fil
 	}
 }
 
-// importAll imports both clients and all generated modules. The adapters have no generated code, and need their frameworks.
+// importAll imports every module but the adapters, which need their frameworks.
 const importAll = `
 import importlib, pkgutil, fitzwire.sync
-for module in pkgutil.walk_packages(fitzwire._gen.__path__, "fitzwire._gen."):
-    importlib.import_module(module.name)
+for module in pkgutil.walk_packages(fitzwire.__path__, "fitzwire."):
+    if module.name.split(".")[1] not in ("celery", "django"):
+        importlib.import_module(module.name)
 `
 
 func run(t *testing.T, dir string, args ...string) {

@@ -22,7 +22,8 @@ const (
 	trialFile = "spec/domains/trial.yaml"
 )
 
-// chunkSize limits the names in one record, because Pyright's time grows much faster than the branches of a function.
+// chunkSize limits the names in one record, because Pyright's time grows much faster than
+// the branches of a function.
 func chunkSize(role string) int {
 	switch role {
 	case "push": // a domain has only one
