@@ -62,6 +62,16 @@ func (a *audience) take() {
 	}
 }
 
+// wait has a timeout of its own, because that of go test does not apply to benchmarks.
+func (a *audience) wait(b *testing.B) {
+	b.Helper()
+	select {
+	case <-a.all:
+	case <-time.After(time.Minute):
+		b.Fatalf("%d sessions have received nothing for a minute", a.missing.Load())
+	}
+}
+
 // domains is what a hub needs of a lease domain.
 type domains struct {
 	*dispatch.Table
@@ -82,9 +92,10 @@ type fanout struct {
 	group   sync.WaitGroup
 }
 
-func newFanout(b *testing.B) *fanout {
+func newFanout(b *testing.B, sessions int64) *fanout {
 	limits, system := bounds.Default(), clock.System()
 	limits.SessionIdleMs = int64(time.Hour / time.Millisecond) // the watchers send no PING
+	limits.ConnectionsMax = sessions
 	domain := lease.New(lease.Options{Limits: limits, Clock: system})
 	f := &fanout{B: b, table: dispatch.New(limits, dispatch.Handlers{Lease: domain})}
 	f.hub = session.NewHub(session.Options{Limits: limits, Clock: system, Domains: domains{f.table, domain}, Family: 1})
@@ -118,7 +129,7 @@ func (f *fanout) open(a *audience, records ...[]byte) *session.Session {
 // in turn.
 func BenchmarkFanout(b *testing.B) {
 	const watchers = 10_000
-	f := newFanout(b)
+	f := newFanout(b, 2*watchers+1)
 	connect := rawclient.Record(wire.TypeConnect, nil)
 	holder := f.open(&audience{all: make(chan struct{}, 1)}, connect)
 	kinds := []*struct {
@@ -135,7 +146,7 @@ func BenchmarkFanout(b *testing.B) {
 				rawclient.Encode(b, wire.TypeClientHello, &wire.ClientHello{Capabilities: k.bits}),
 				rawclient.Encode(b, wire.TypeLeaseSubscribe, &wire.LeaseSubscribeRequest{Selector: "lease://" + k.realm + "/**"}))
 		}
-		<-k.all
+		k.wait(b)
 	}
 	do := func(a *audience, typ wire.MessageType, request rawclient.Encoder) time.Duration {
 		value, err := request.AppendValue(nil)
@@ -145,7 +156,7 @@ func BenchmarkFanout(b *testing.B) {
 		a.missing.Store(watchers)
 		began := time.Now()
 		f.table.Dispatch(holder, peer.Call{Type: typ}, value)
-		<-a.all
+		a.wait(b)
 		return time.Since(began)
 	}
 	const owner = "host-17/4711/8f3a"
