@@ -1,8 +1,13 @@
 package breaking
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/codegen/load"
 )
 
 func TestChangedBehaviourIsFound(t *testing.T) {
@@ -49,6 +54,32 @@ func TestKeptBehaviourPasses(t *testing.T) {
 		appendField(queue, enqueueDelay, "{name: wait, type: u8, presence: tail_flag, needs: fresh}"),
 		replace{queue, "message: 200\n", "message: 200\n    parks: true\n"})
 	for _, f := range compareVersions(newPeer(t, release(t)).version, newPeer(t, current).version) {
+		t.Error(f)
+	}
+}
+
+func TestRenamedFieldsPass(t *testing.T) {
+	old := newPeer(t, release(t))
+	e := &editor{t: t, files: sourcesOf(old.Spec), docs: map[string]*yaml.Node{}}
+	for _, d := range old.Domains {
+		e.domain = d.Name
+		for _, list := range e.nodes(func(n *yaml.Node) bool { return n.Kind == yaml.SequenceNode }) {
+			for i, field := range list.Content {
+				if plain(field) {
+					e.rename(list, i)
+				}
+			}
+		}
+	}
+	e.save()
+	spec, err := load.Wire(e.files, "fitz.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if by := spec.Domain("notice").Operation("unsubscribe").Idempotent; !slices.Contains(by, "renamed_subscription_id") {
+		t.Errorf("notice.unsubscribe is idempotent by %q, without the renamed field", by)
+	}
+	for _, f := range compareVersions(old.version, newPeer(t, spec).version) {
 		t.Error(f)
 	}
 }

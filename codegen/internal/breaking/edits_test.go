@@ -100,7 +100,7 @@ func (e *editor) having(key string) *yaml.Node {
 	return pick(e, e.nodes(func(n *yaml.Node) bool { return get(n, key).Kind != 0 })...)
 }
 
-// plain reports whether a field is an integer or a boolean that is always present and that nothing refers to.
+// plain reports whether a field is an integer or a boolean that is always present and that no layout depends on.
 func plain(field *yaml.Node) bool {
 	typ, name := get(field, "type").Value, get(field, "name").Value
 	return (widths[typ] > 0 || typ == "bool") && get(field, "presence").Kind == 0 && name != "held" && name != "capabilities"
@@ -185,8 +185,28 @@ func (e *editor) swapFields() string {
 
 func (e *editor) renameField() string {
 	list, i := e.field(nil)
-	e.set(list.Content[i], "name", "renamed_"+get(list.Content[i], "name").Value)
+	e.rename(list, i)
 	return describe("rename the field", list.Content[i])
+}
+
+// rename renames a field and its operation's references to it, as the spec's rules require.
+func (e *editor) rename(list *yaml.Node, i int) {
+	name := get(list.Content[i], "name")
+	var references []*yaml.Node
+	for _, op := range get(e.root(), "operations").Content {
+		paged := get(op, "paged")
+		switch list {
+		case get(op, "request"):
+			references = append([]*yaml.Node{get(paged, "by")}, get(get(op, "idempotent"), "by").Content...)
+		case get(op, "reply"):
+			references = []*yaml.Node{get(paged, "next"), get(paged, "more")}
+		}
+	}
+	for _, n := range append(references, name) {
+		if n.Value == name.Value {
+			n.Value = "renamed_" + n.Value
+		}
+	}
 }
 
 func unconstrained(list []*yaml.Node, i int) bool {
