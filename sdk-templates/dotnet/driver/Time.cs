@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Fitzwire.Testing;
 
@@ -20,12 +19,17 @@ internal sealed class Time
         new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Socket _far;
     private readonly int _ownSockets;
-    private readonly Queue<TaskCompletionSource> _waiting = new();
+    private readonly SemaphoreSlim _settling = new(1); // two drains would yield to each other forever
     private readonly Lock _seedLock = new();
     private ulong? _seed; // null: any chance
 
+    /// <summary>Limits the thread pool to one thread, so it must run before the pool has work.</summary>
     public Time()
     {
+        if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
+        {
+            throw new InvalidOperationException("the runtime's settings do not allow a thread pool of one thread");
+        }
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
@@ -33,7 +37,6 @@ internal sealed class Time
         _far = listener.Accept();
         listener.Dispose();
         _ownSockets = Sockets;
-        new Thread(SettleLoop) { IsBackground = true }.Start();
     }
 
     /// <summary>How many sockets the clients have.</summary>
@@ -64,65 +67,28 @@ internal sealed class Time
     /// <summary>Waits until nothing can run and every write was handed to the network.</summary>
     public async Task<JsonObject> SettleAsync()
     {
-        var settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_waiting)
+        await _settling.WaitAsync();
+        try
         {
-            _waiting.Enqueue(settled);
-            Monitor.Pulse(_waiting);
+            for (int look = 0; look < Looks; look++) await DrainAsync();
         }
-        await settled.Task;
+        finally
+        {
+            _settling.Release();
+        }
         return new() { ["virtual_ms"] = Math.Round(Clock.Now.TotalMilliseconds) };
     }
 
-    /// <summary>
-    /// Runs outside the thread pool, which must come to rest. It keeps its thread and sleeps
-    /// instead of yielding, because on a busy machine each start and each yield costs a time slice.
-    /// </summary>
-    private void SettleLoop()
+    /// <summary>Lets the thread pool handle all input that has arrived, and the work it causes.</summary>
+    private async Task DrainAsync()
     {
-        while (true)
-        {
-            TaskCompletionSource? next;
-            lock (_waiting)
-            {
-                while (!_waiting.TryDequeue(out next)) Monitor.Wait(_waiting);
-            }
-            try
-            {
-                Settle();
-                next.SetResult();
-            }
-            catch (SocketException error)
-            {
-                next.SetException(error);
-            }
-        }
-    }
-
-    private void Settle()
-    {
-        for (int look = 0; look < Looks; look++)
-        {
-            // A byte behind all that has arrived at other sockets: when it is read, that has been given to the thread
-            // pool.
-            using var read = new ManualResetEventSlim(initialState: false, spinCount: 0);
-            _far.ReceiveAsync(new byte[1]).ContinueWith(_ => read.Set(), TaskScheduler.Default);
-            _near.Send(new byte[1]);
-            read.Wait();
-            while (!IsQuiet()) _ = SleepMicroseconds(20);
-        }
-    }
-
-    /// <summary>Thread.Sleep takes a millisecond, too long for thousands of settles.</summary>
-    [DllImport("libc", EntryPoint = "usleep")]
-    private static extern int SleepMicroseconds(uint microseconds);
-
-    /// <summary>Whether nothing runs on the thread pool or waits for it.</summary>
-    private static bool IsQuiet()
-    {
-        ThreadPool.GetMaxThreads(out int all, out _);
-        ThreadPool.GetAvailableThreads(out int free, out _);
-        return free == all && ThreadPool.PendingWorkItemCount == 0;
+        // This byte arrives after the input of the other sockets, which is therefore queued first.
+        Task read = _far.ReceiveAsync(new byte[1]);
+        _near.Send(new byte[1]);
+        await read;
+        // This code occupies the pool's only thread, so an empty queue means that no work is left.
+        do await Task.Yield();
+        while (ThreadPool.PendingWorkItemCount > 0);
     }
 
     /// <summary>
