@@ -66,20 +66,28 @@ tasks:
       - GOGC=400 {{.CONFORMANCE}} --follower --quiet {{.CLI_ARGS | default "--language go --sparse"}}
 
   conformance:repeat:
-    desc: Run the conformance suite with five other seeds
+    desc: Run the conformance suite with five other seeds; arguments after -- go to fitz-conformance run
     env: {FITZ_LANGUAGES: all}
     cmds:
       - task: conformance:build
-      - for: [1, 2, 3, 4, 5]
-        cmd: '{{.CONFORMANCE}} --quiet --seed $(( $(date +%s) * 10 + {{.ITEM}} ))'
+      - |
+        status=0
+        for run in 1 2 3 4 5; do
+          GOGC=400 {{.CONFORMANCE}} --quiet --seed $(( $(date +%s) * 10 + run )) {{.CLI_ARGS}} || status=1
+        done
+        exit $status
 
   conformance:local:
     desc: Run the conformance suite over Unix sockets and against the embedded broker, with every SDK; arguments after -- go to fitz-conformance run
     env: {FITZ_LANGUAGES: all}
     cmds:
       - task: conformance:build
-      - for: [unix, embedded]
-        cmd: GOGC=400 {{.CONFORMANCE}} --over {{.ITEM}} --quiet {{.CLI_ARGS}}
+      - |
+        status=0
+        for over in unix embedded; do
+          GOGC=400 {{.CONFORMANCE}} --over $over --quiet {{.CLI_ARGS}} || status=1
+        done
+        exit $status
 
   conformance:quic:
     desc: Run the conformance suite over QUIC, with the Go and Rust SDKs; arguments after -- go to fitz-conformance run

@@ -227,8 +227,11 @@ tasks:
   test:race:full:
     desc: Run the tools' tests and the bulky tests with the race detector
     cmds:
-      - '{{.GO_TEST_LONG}} -race -short ./tools/...'
-      - '{{.GOTEST}} -suite bulky -- {{.LONG_FLAGS}}'
+      - |
+        status=0
+        {{.GO_TEST_LONG}} -race -short ./tools/... || status=1
+        {{.GOTEST}} -suite bulky -- {{.LONG_FLAGS}} || status=1
+        exit $status
 
   build:race:
     desc: Compile the tests of test:race into Go's build cache, without running them
