@@ -6,10 +6,8 @@ tasks:
     desc: Run the benchmarks, each with its baseline; arguments after -- go to go test
     set: [pipefail]
     cmds:
-      # tools/connect is another module, whose benchmarks run in bench:connectors.
       - |
-        packages=$(git grep --no-index --exclude-standard -l '^func Benchmark' -- '*_test.go' ':!tools/connect' |
-          xargs -n 1 dirname | sort -u | sed 's|^|./|')
+        packages=$(echo '^func Benchmark' | {{.TEST_PACKAGES}})
         go test {{.LONG_FLAGS}} -run '^$' -bench . -benchmem $packages {{.CLI_ARGS}}
 
   bench:smoke:

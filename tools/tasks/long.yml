@@ -101,7 +101,8 @@ tasks:
 
   long:properties:
     desc: Run the Go property tests with CHECKS cases each (default 2000)
+    set: [pipefail]
     cmds:
       - |
-        packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+        packages=$(echo pgregory.net/rapid | {{.TEST_PACKAGES}})
         {{.GO_TEST_LONG}} -count 1 $packages -rapid.checks {{.CHECKS | default "2000"}}
