@@ -43,22 +43,31 @@ tasks:
     desc: Test Celery on Fitz through kills, restarts and failovers, and with kombu's and Celery's own tests; needs redis-server
     cmds:
       - go run ./tools/cmd/sdktest --build python
-      - cd sdk-templates/python && ../../.task/python/bin/python -m pytest -m long test/test_celery_workers.py
-      - .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}}
+      - |
+        status=0
+        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -m long test/test_celery_workers.py) || status=1
+        .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
+        exit $status
 
   test:disk:
     desc: Run 30 minutes of power cuts, deletes on a full disk, and a 2 GB attachment
     cmds:
-      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
-      - '{{.GO_TEST}} -count 1 -run ^TestDeletesOnAFullDisk$ ./broker/cmd/fitzd -full-disk'
-      - '{{.GO_TEST}} -count 1 -run ^TestAttachmentOutlivesTheBroker$ ./tools/cmd/fitz -attachment-bytes 2000000000'
+      - |
+        status=0
+        go test {{.LONG_FLAGS}} -count 1 -run '^TestPowerCut$' -v ./broker/store -seed-time 30m || status=1
+        {{.GO_TEST}} -count 1 -run ^TestDeletesOnAFullDisk$ ./broker/cmd/fitzd -full-disk || status=1
+        {{.GO_TEST}} -count 1 -run ^TestAttachmentOutlivesTheBroker$ ./tools/cmd/fitz -attachment-bytes 2000000000 || status=1
+        exit $status
 
   test:cluster:
     desc: Run the cluster's mutants, its demo and the operator's long procedures
     cmds:
-      - '{{.GO_TEST_LONG}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
-      - '{{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster'
-      - '{{.GO_TEST_LONG}} ./tools/internal/e2e/clustertest -full'
+      - |
+        status=0
+        {{.GO_TEST_LONG}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants || status=1
+        {{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster || status=1
+        {{.GO_TEST_LONG}} ./tools/internal/e2e/clustertest -full || status=1
+        exit $status
 
   test:names:
     desc: Use every keyword and generated identifier as a name in the spec, and compile all SDKs (-- -languages rust -keep DIR)
@@ -83,8 +92,13 @@ tasks:
   test:faults:
     desc: Inject FAULTS random faults (default 100) into each of two clusters of real processes, of three and five nodes; needs root and nftables
     cmds:
-      - for: [3, 5]
-        cmd: go test {{.LONG_FLAGS}} -count 1 -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
+      - |
+        status=0
+        for nodes in 3 5; do
+          go test {{.LONG_FLAGS}} -count 1 -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -nodes $nodes \
+            -kinds {{.KINDS | default "all"}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}} || status=1
+        done
+        exit $status
 
   test:install:
     desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
@@ -156,8 +170,11 @@ tasks:
   test:adapters:full:
     desc: Run Watermill's suite at full size, and the Go adapters' own tests with the race detector
     cmds:
-      - '{{.GOTEST}} -C sdk-templates/go/adapters -- {{.TEST_FLAGS}} -count 1 -run ^TestPubSub ./fitzwatermill'
-      - '{{.GOTEST}} -C sdk-templates/go/adapters -- {{.TEST_FLAGS}} -count 1 -race -skip ^TestPubSub ./...'
+      - |
+        status=0
+        {{.GOTEST}} -C sdk-templates/go/adapters -- {{.TEST_FLAGS}} -count 1 -run ^TestPubSub ./fitzwatermill || status=1
+        {{.GOTEST}} -C sdk-templates/go/adapters -- {{.TEST_FLAGS}} -count 1 -race -skip ^TestPubSub ./... || status=1
+        exit $status
 
   test:connectors:
     desc: Test fitz-connect against real servers on loopback, and list those that are missing; arguments after -- go to go test
