@@ -192,18 +192,19 @@ func (e *editor) renameField() string {
 // rename renames a field and its operation's references to it, as the spec's rules require.
 func (e *editor) rename(list *yaml.Node, i int) {
 	name := get(list.Content[i], "name")
-	var references []*yaml.Node
+	was, uses := name.Value, []*yaml.Node{name}
 	for _, op := range get(e.root(), "operations").Content {
 		paged := get(op, "paged")
 		switch list {
 		case get(op, "request"):
-			references = append([]*yaml.Node{get(paged, "by")}, get(get(op, "idempotent"), "by").Content...)
+			uses = append(uses, get(paged, "by"))
+			uses = append(uses, get(get(op, "idempotent"), "by").Content...)
 		case get(op, "reply"):
-			references = []*yaml.Node{get(paged, "next"), get(paged, "more")}
+			uses = append(uses, get(paged, "next"), get(paged, "more"))
 		}
 	}
-	for _, n := range append(references, name) {
-		if n.Value == name.Value {
+	for _, n := range uses {
+		if n.Value == was {
 			n.Value = "renamed_" + n.Value
 		}
 	}
