@@ -11,6 +11,13 @@ if (args is ["fleet", var url, var tokenFile, var number, var clients])
     return 0;
 }
 
+// Time.SettleAsync needs one thread that runs all work, and one that polls all sockets in order.
+Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1");
+if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
+{
+    throw new InvalidOperationException("the runtime's settings do not allow a thread pool of one thread");
+}
+
 using Stream output = Console.OpenStandardOutput();
 using var input = new StreamReader(Console.OpenStandardInput(), Encoding.UTF8);
 var driver = new Driver(output);

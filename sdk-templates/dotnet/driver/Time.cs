@@ -12,8 +12,8 @@ internal sealed class Time
     /// <summary>How long the driver waits for its clients when its input has ended, real time.</summary>
     private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>How often in a row nothing must be seen to run.</summary>
-    private const int Looks = 2;
+    /// <summary>The second drain handles socket events that the first caused, such as a connect.</summary>
+    private const int Drains = 2;
 
     private readonly Socket _near =
         new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -23,13 +23,8 @@ internal sealed class Time
     private readonly Lock _seedLock = new();
     private ulong? _seed; // null: any chance
 
-    /// <summary>Limits the thread pool to one thread, so it must run before the pool has work.</summary>
     public Time()
     {
-        if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
-        {
-            throw new InvalidOperationException("the runtime's settings do not allow a thread pool of one thread");
-        }
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
@@ -70,7 +65,7 @@ internal sealed class Time
         await _settling.WaitAsync();
         try
         {
-            for (int look = 0; look < Looks; look++) await DrainAsync();
+            for (int drain = 0; drain < Drains; drain++) await DrainAsync();
         }
         finally
         {
@@ -79,7 +74,7 @@ internal sealed class Time
         return new() { ["virtual_ms"] = Math.Round(Clock.Now.TotalMilliseconds) };
     }
 
-    /// <summary>Lets the thread pool handle all input that has arrived, and the work it causes.</summary>
+    /// <summary>Lets the pool handle the input that has arrived, and the work it causes.</summary>
     private async Task DrainAsync()
     {
         // This byte arrives after the input of the other sockets, which is therefore queued first.
