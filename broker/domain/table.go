@@ -22,7 +22,7 @@ func NewTable[V any]() *Table[V] {
 // Len returns the number of values.
 func (t *Table[V]) Len() int { return t.tree.Len() }
 
-// Get returns the value of a path.
+// Get returns the value of a path. It writes to the table, so a read lock is not enough.
 func (t *Table[V]) Get(path string) (v V, found bool) {
 	t.probe.path = path
 	c, found := t.tree.Get(&t.probe)

@@ -49,9 +49,10 @@ func decodeSetting(k store.Key, value []byte) (s setting, ok bool) {
 	return s, ok && s.any()
 }
 
-// settings are those of one family. A change holds the family lock and mu, so a reader needs either.
+// settings are those of one family. A change holds the family lock and mu. A lookup needs mu, and a
+// scan needs either.
 type settings struct {
-	mu     sync.RWMutex
+	mu     sync.Mutex // exclusive, because Table.Get writes
 	byPath *domain.Table[setting]
 	bytes  atomic.Int64 // of stream_retention_family_bytes_max
 }
@@ -63,8 +64,8 @@ func (t *settings) of(path string) setting {
 	if t.empty() {
 		return setting{}
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	s, _ := t.byPath.Get(path)
 	return s
 }
