@@ -67,8 +67,8 @@ public class BrokerTests
         };
 
         /// <summary>In ticks: on the wire is less than a clock shows.</summary>
-        private double Age(LeaseItem item) =>
-            Math.Round((DateTimeOffset.Parse(item.AcquiredAt, CultureInfo.InvariantCulture) - side.Began) / Tick);
+        private long Age(LeaseItem item) =>
+            (long)Math.Round((DateTimeOffset.Parse(item.AcquiredAt, CultureInfo.InvariantCulture) - side.Began) / Tick);
 
         private ulong Send<TRequest, TReply>(
             Operation<TRequest, TReply> operation, TRequest request, Action<TReply>? replied = null)
