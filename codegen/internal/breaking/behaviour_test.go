@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"gopkg.in/yaml.v3"
-
-	"github.com/fitzwire/fitz/codegen/load"
 )
 
 func TestChangedBehaviourIsFound(t *testing.T) {
@@ -71,15 +69,11 @@ func TestRenamedFieldsPass(t *testing.T) {
 			}
 		}
 	}
-	e.save()
-	spec, err := load.Wire(e.files, "fitz.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if by := spec.Domain("notice").Operation("unsubscribe").Idempotent; !slices.Contains(by, "renamed_subscription_id") {
+	cur := e.peer()
+	if by := cur.Domain("notice").Operation("unsubscribe").Idempotent; !slices.Contains(by, "renamed_subscription_id") {
 		t.Errorf("notice.unsubscribe is idempotent by %q, without the renamed field", by)
 	}
-	for _, f := range compareVersions(old.version, newPeer(t, spec).version) {
+	for _, f := range compareVersions(old.version, cur.version) {
 		t.Error(f)
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"testing/fstest"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/codegen/load"
+	"github.com/fitzwire/fitz/codegen/model"
 )
 
 // editor makes one random edit to the YAML of one domain. It knows nothing about which edits break a peer. Whatever it
@@ -51,7 +54,8 @@ func (e *editor) open(file string) *yaml.Node {
 	return e.docs[file]
 }
 
-func (e *editor) save() {
+// load writes the edited files back, and loads the spec from them.
+func (e *editor) load() (*model.Spec, error) {
 	for file, doc := range e.docs {
 		text, err := yaml.Marshal(doc)
 		if err != nil {
@@ -59,6 +63,17 @@ func (e *editor) save() {
 		}
 		e.files[file].Data = text
 	}
+	return load.Wire(e.files, "fitz.yaml")
+}
+
+// peer returns a peer of the edited spec, which must be valid.
+func (e *editor) peer() *peer {
+	e.t.Helper()
+	spec, err := e.load()
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return newPeer(e.t, spec)
 }
 
 // get returns the value of a key, or an empty node.

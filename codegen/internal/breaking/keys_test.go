@@ -192,8 +192,7 @@ func versionOf(e *editor, spec *model.Spec, file string) (*version, error) {
 		}
 		edited.set(get(edited.open("fitz.yaml"), "files"), "domains", showSet(domains))
 	}
-	edited.save()
-	loaded, err := load.Wire(edited.files, "fitz.yaml")
+	loaded, err := edited.load()
 	if err != nil {
 		return nil, err
 	}

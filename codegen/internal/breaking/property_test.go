@@ -200,13 +200,8 @@ func TestVerdictAgreesWithCodecs(t *testing.T) {
 				e.domain, e.docs = pick(e, old.Domains...).Name, map[string]*yaml.Node{}
 				what = edits[seed%len(edits)](e)
 			}
-			e.save()
 			t.Logf("%s: %s", e.domain, what)
-			spec, err := load.Wire(e.files, "fitz.yaml")
-			if err != nil {
-				t.Fatal(err)
-			}
-			cur := newPeer(t, spec)
+			cur := e.peer()
 			found := compareVersions(old.version, cur.version)
 			var verdict Peers
 			for _, f := range found {
