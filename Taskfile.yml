@@ -31,10 +31,11 @@ vars:
   # For the parts of test:full, in which one package can take over 20 minutes on a busy machine.
   LONG_FLAGS: -vet=off -timeout 120m
   GO_TEST_LONG: '{{.GOTEST}} -- {{.LONG_FLAGS}}'
+  # Lists the packages of the files on stdin.
+  PACKAGES_OF_FILES: xargs -n 1 dirname | sort -u | sed 's|^|./|'
   # Lists the packages whose tests match the pattern on stdin. tools/connect is another module.
   TEST_PACKAGES: >-
-    git grep --no-index --exclude-standard -l -f - -- '*_test.go' ':!tools/connect' |
-    xargs -n 1 dirname | sort -u | sed 's|^|./|'
+    git grep --no-index --exclude-standard -l -f - -- '*_test.go' ':!tools/connect' | {{.PACKAGES_OF_FILES}}
   LONG_PARTS: >-
     long:histories long:store long:power-cuts long:scan long:kills long:vault long:streams long:spec-edits long:roaming
     long:scale long:sdk:go long:sdks long:crosstalk long:realtime long:latency long:properties

@@ -77,7 +77,7 @@ tasks:
       - task: vet:platform
         vars:
           SYSTEM: darwin
-          PACKAGES: $(git grep -lE '^//go:build (darwin|unix && !linux)' -- '*.go' | xargs -n 1 dirname | sed 's|^|./|')
+          PACKAGES: $(git grep -lE '^//go:build (darwin|unix && !linux)' -- '*.go' | {{.PACKAGES_OF_FILES}})
 
   vet:platform:
     internal: true
