@@ -176,7 +176,7 @@ func (a *Authority) refresh(ctx context.Context, set *keySet) {
 		if due <= earliest {
 			asked = nil // a fetch is due already, which answers this one too
 		}
-		alarm := a.after(due.Sub(a.clock.Now()))
+		alarm := a.alarmAt(due)
 		select {
 		case <-ctx.Done():
 		case <-asked:
@@ -213,9 +213,9 @@ type alarm struct {
 	passed chan struct{}
 }
 
-func (a *Authority) after(d time.Duration) alarm {
+func (a *Authority) alarmAt(due clock.Instant) alarm {
 	passed := make(chan struct{})
-	return alarm{a.clock.AfterFunc(d, func() { close(passed) }), passed}
+	return alarm{clock.At(a.clock, due, func() { close(passed) }), passed}
 }
 
 // client fetches key sets. It follows no redirect, which could lead to where no operator pointed, and takes nothing compressed, so that

@@ -317,6 +317,42 @@ func TestKeySetsAreRefreshedAtTimes(t *testing.T) {
 	r.stop() // also while a fetch waits
 }
 
+// jumpingClock reaches its first timer's deadline just before that timer is set.
+type jumpingClock struct {
+	*clock.Manual
+	once sync.Once
+}
+
+func (c *jumpingClock) AfterFunc(d time.Duration, f func()) clock.Timer {
+	c.once.Do(func() { c.Advance(d) })
+	return c.Manual.AfterFunc(d, f)
+}
+
+func TestRefreshIsOnTimeWhenTheClockJumpsWhileItsTimerIsSet(t *testing.T) {
+	server := serve(t, keySet(t, jwk(&firstKey().PublicKey, "first", nil)))
+	c := withKeys("", "")
+	c.JWKS = map[string]string{"i": server.URL}
+	authority, err := auth.New(auth.Options{
+		Config: c, Limits: bounds.Default(), Clock: &jumpingClock{Manual: clock.NewManual(now)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.fetched()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() {
+		if err := authority.Run(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+	select {
+	case <-server.asked:
+	case <-time.After(time.Minute):
+		t.Error("the refresh is due, but its timer has not fired")
+	}
+}
+
 // A key set in a file is looked at again, at most every 10 s, and at once when a token does not verify, whether its key is another one or
 // unknown; that at most every second.
 func TestKeySetFilesAreReloaded(t *testing.T) {
