@@ -29,7 +29,8 @@ func (d *Domain) retentionTime() (now time.Time, future uint64) {
 	return clock.Reached(d.Clock, now), max(unixMs(later.Add(bounds.ScheduleClaimAheadSecs*time.Second)), 1)
 }
 
-// rule returns the limits of a route: the stricter of the operator's and its own. It needs no lock.
+// rule returns the limits of a route: the stricter of the operator's and its own. It needs no
+// family lock.
 func (f *family) rule(r pattern.Route) Rule {
 	rule, own := f.domain.rules.of(r), f.settings.of(r.Path())
 	rule.tighten(own.age, own.bytes)
