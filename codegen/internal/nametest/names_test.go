@@ -32,7 +32,7 @@ func TestEveryNameCompiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, reason := range missing {
-		t.Log("left out:", reason)
+		t.Run("missing", func(t *testing.T) { t.Skip(reason) })
 	}
 	project := mustGenerate(t, os.DirFS(root))
 	p := collect(t, project)

@@ -235,6 +235,9 @@ func TestUpLanguages(t *testing.T) {
 	if len(names) == 0 {
 		t.Skipf("no worker in another language was run: %v", missing)
 	}
+	for _, reason := range missing {
+		t.Run("missing", func(t *testing.T) { t.Skip(reason) })
+	}
 	s := startUp(t, names...)
 	processes := s.findAll(append(started, working...)...)
 	for i, name := range names {
