@@ -34,10 +34,12 @@ tasks:
         test:tutorial test:celery test:adapters:full soak
 
   test:crate:
-    desc: Run the ignored Rust tests, which use the crate from an empty project
+    desc: Run the ignored Rust tests, which use the crate from an empty project, and lint the target for cargo-fuzz
     cmds:
       - go run ./tools/cmd/sdktest --build rust
       - cd sdk-templates/rust && cargo test --locked --all-features --tests -- --ignored
+      # Clippy links nothing, so libFuzzer need not be built.
+      - cd sdk-templates/rust/fuzz && CUSTOM_LIBFUZZER_PATH=/dev/null cargo clippy --quiet --locked -- -D warnings
 
   test:celery:
     desc: Test Celery on Fitz through kills, restarts and failovers, and with kombu's and Celery's own tests; needs redis-server
@@ -45,7 +47,7 @@ tasks:
       - go run ./tools/cmd/sdktest --build python
       - |
         status=0
-        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -m long test/test_celery_workers.py) || status=1
+        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long -m long test/test_celery_workers.py) || status=1
         .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
         exit $status
 

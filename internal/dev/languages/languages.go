@@ -133,7 +133,7 @@ var Table = []Language{
 		},
 		TestFiles: TestFiles{
 			regexp.MustCompile(`(?m)^\s*(async )?def test_`), ".py",
-			[]string{"../../.task/python/bin/python", "-m", "pytest", "-ra", "test/$name.py"},
+			[]string{"../../.task/python/bin/python", "-m", "pytest", "-ra", "--long", "test/$name.py"},
 		},
 	},
 	{
@@ -208,6 +208,10 @@ var Table = []Language{
 		},
 		API: []string{"dotnet", "run", "-c", "Release", "--project", "api"},
 
+		Lint: [][]string{{
+			"dotnet", "format", "whitespace", "--folder", ".", "--verify-no-changes",
+			"--exclude", "artifacts/", "src/Fitzwire.Client/Gen/",
+		}},
 		Imports: ImportRule{
 			Check: []string{"dotnet", "artifacts/bin/Fitzwire.Layers/release/Fitzwire.Layers.dll", "$sdk"},
 			Reads: []string{"src/Fitzwire.Client"},

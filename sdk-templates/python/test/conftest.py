@@ -10,6 +10,17 @@ from fitzd import build, fitzd
 collect_ignore = ["test_django.py"]  # it needs Python 3.12, and ./task test:django runs it
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--long", action="store_true", help="also run the tests that are marked long")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Skips the long tests. A run lists its skips, but not the tests that -m deselects."""
+    for item in items:
+        if item.get_closest_marker("long") and not config.getoption("long"):
+            item.add_marker(pytest.mark.skip(reason=f"{item.name} needs --long; ./task test:full runs it"))
+
+
 def pytest_configure(config: pytest.Config) -> None:
     if "FITZ_SCHEDULES" in os.environ:  # a test may take hours
         config.pluginmanager.unregister(name="faulthandler")

@@ -1,6 +1,7 @@
-// Command stress repeats the tests that the latest change added or edited, while it keeps every core busy: Go test
-// functions, test files of the other SDKs, and scenarios in every language. A command that fails is not repeated, and the
-// others still run. Arguments after -- go to go test.
+// Command stress repeats the tests that the latest change added or edited, while it keeps every
+// core busy: Go test functions, test files of the other SDKs, the live page's tests, and scenarios
+// in every language. A command that fails is not repeated, and the others still run. Arguments
+// after -- go to go test.
 //
 //	stress -count 20 -- -race
 package main

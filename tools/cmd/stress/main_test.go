@@ -50,7 +50,7 @@ func TestPlanHasTheChangedTestsOfEveryLanguage(t *testing.T) {
 1 go run ./tools/cmd/gotest -C tools/peers -suite changed -- -vet=off -timeout 120m -count 3 -race
 1 go run ./tools/cmd/gotest -C sdk-templates/go/adapters -suite changed -- -vet=off -timeout 120m -count 3 -race
 3 (cd sdk-templates/typescript && node --test --test-timeout=600000 dist/test/queue.test.js)
-3 (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra test/test_block.py)
+3 (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long test/test_block.py)
 3 (cd sdk-templates/rust && cargo test --locked --all-features --tests -- unix::)
 3 (cd sdk-templates/dotnet && dotnet run -c Release --project test -- -class '*.JobTests')
 3 go run ./conformance/cmd/fitz-conformance run --programs .task/conformance --language all --quiet --scenario KV-1,RPC-1
@@ -78,6 +78,14 @@ func TestEveryTestFileOfTheSDKsIsRecognized(t *testing.T) {
 				t.Errorf("%s is not recognized", file)
 			}
 		}
+	}
+}
+
+func TestPageAndDjangoTestsRunOnlyInTheirTasks(t *testing.T) {
+	got := planned(t, os.DirFS("../../.."),
+		"broker/page/test/console.test.ts", "broker/page/test/page.test.ts", "sdk-templates/python/test/test_django.py")
+	if got != "3 ./task page:test\n3 ./task test:django\n" {
+		t.Errorf("got:\n%s", got)
 	}
 }
 

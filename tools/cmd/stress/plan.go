@@ -14,6 +14,12 @@ import (
 // goModules are the folders of the modules that have tests.
 var goModules = []string{".", "tools/connect", "tools/peers", "sdk-templates/go/adapters"}
 
+// taskTests are the test files that only their task can run, because it sets up what they need.
+var taskTests = []struct{ pattern, task string }{
+	{"broker/page/test/*.test.ts", "page:test"},
+	{"sdk-templates/python/test/test_django.py", "test:django"},
+}
+
 // job is a command that runs some of the changed tests.
 type job struct {
 	sdk     *languages.Language // the command runs in its folder, after its build; nil for the root
@@ -32,6 +38,12 @@ func (j job) String() string {
 // plan returns the jobs that run the tests in the changed files count times.
 func plan(root fs.FS, files []string, count int, goFlags []string) ([]job, error) {
 	jobs := goJobs(files, count, goFlags)
+	for _, tests := range taskTests {
+		if changed := matching(root, files, tests.pattern); len(changed) > 0 {
+			jobs = append(jobs, job{times: count, command: []string{"./task", tests.task}})
+			files = slices.DeleteFunc(slices.Clone(files), func(f string) bool { return slices.Contains(changed, f) })
+		}
+	}
 	for i := range languages.Table {
 		sdk := &languages.Table[i]
 		for _, file := range files {
@@ -67,13 +79,16 @@ func goJobs(files []string, count int, flags []string) (jobs []job) {
 	return jobs
 }
 
-// scenarios returns the ids of the scenarios among the files, without the deleted ones.
+// scenarios returns the ids of the scenarios among the files.
 func scenarios(root fs.FS, files []string) (ids []string) {
-	existing, _ := fs.Glob(root, "conformance/scenarios/*/*.yaml") // fails only for a malformed pattern
-	for _, file := range existing {
-		if slices.Contains(files, file) {
-			ids = append(ids, strings.TrimSuffix(path.Base(file), ".yaml"))
-		}
+	for _, file := range matching(root, files, "conformance/scenarios/*/*.yaml") {
+		ids = append(ids, strings.TrimSuffix(path.Base(file), ".yaml"))
 	}
 	return ids
+}
+
+// matching returns the files that match a glob pattern, without the deleted ones.
+func matching(root fs.FS, files []string, pattern string) []string {
+	existing, _ := fs.Glob(root, pattern) // fails only for a malformed pattern
+	return slices.DeleteFunc(existing, func(file string) bool { return !slices.Contains(files, file) })
 }
