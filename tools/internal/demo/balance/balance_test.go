@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -151,13 +152,27 @@ func (w *world) balanced(t rapid.TB) {
 	if held != total {
 		t.Fatalf("%d of %d resources are held", held, total)
 	}
-	least, greatest := slices.Min(slices.Collect(maps.Values(loads))), slices.Max(slices.Collect(maps.Values(loads)))
-	mean := float64(total) / float64(len(w.workers))
-	if float64(greatest) > mean*(1+float64(w.rules.BandPercent)/100) && float64(greatest) >= mean+1 {
-		t.Fatalf("loads %v, mean %.2f", loads, mean)
+	workers := len(w.workers)
+	for _, load := range loads {
+		// The distance from the mean is scaled to an integer. Floats misjudge the band's edge.
+		distance := max(load*workers-total, total-load*workers)
+		if 100*distance > total*w.rules.BandPercent && distance >= workers {
+			t.Fatalf("loads %v, mean %d/%d", loads, total, workers)
+		}
 	}
-	if float64(least) < mean*(1-float64(w.rules.BandPercent)/100) && float64(least) <= mean-1 {
-		t.Fatalf("loads %v, mean %.2f", loads, mean)
+}
+
+// 15 is exactly 10% below the mean of 50/3.
+func TestLoadOnTheEdgeOfTheBandIsBalanced(t *testing.T) {
+	w := &world{rules: balance.Rules{BandPercent: 10}, workers: []string{"a", "b", "c"}, catalogue: routes(50)}
+	w.holders = map[string]string{}
+	for i, holder := range strings.Repeat("a", 15) + strings.Repeat("b", 17) + strings.Repeat("c", 18) {
+		w.holders[w.catalogue[i]] = string(holder)
+	}
+	w.runRound(t, w.workers, false)
+	w.balanced(t)
+	if w.releases != 0 {
+		t.Errorf("%d releases, want none", w.releases)
 	}
 }
 
