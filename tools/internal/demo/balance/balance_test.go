@@ -154,7 +154,7 @@ func (w *world) balanced(t rapid.TB) {
 	}
 	workers := len(w.workers)
 	for _, load := range loads {
-		// The distance from the mean is scaled to an integer. Floats misjudge the band's edge.
+		// The distance from the mean is scaled to an integer, to be exact at the band's edge.
 		distance := max(load*workers-total, total-load*workers)
 		if 100*distance > total*w.rules.BandPercent && distance >= workers {
 			t.Fatalf("loads %v, mean %d/%d", loads, total, workers)
@@ -165,7 +165,7 @@ func (w *world) balanced(t rapid.TB) {
 // 15 is exactly 10% below the mean of 50/3.
 func TestLoadOnTheEdgeOfTheBandIsBalanced(t *testing.T) {
 	w := &world{rules: balance.Rules{BandPercent: 10}, workers: []string{"a", "b", "c"}, catalogue: routes(50)}
-	w.holders = map[string]string{}
+	w.holders, w.since = map[string]string{}, map[string]int{}
 	for i, holder := range strings.Repeat("a", 15) + strings.Repeat("b", 17) + strings.Repeat("c", 18) {
 		w.holders[w.catalogue[i]] = string(holder)
 	}
