@@ -47,7 +47,7 @@ tasks:
       - go run ./tools/cmd/sdktest --build python
       - |
         status=0
-        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long -m long test/test_celery_workers.py) || status=1
+        (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long -m long) || status=1
         .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
         exit $status
 

@@ -18,7 +18,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Skips the long tests. A run lists its skips, but not the tests that -m deselects."""
     for item in items:
         if item.get_closest_marker("long") and not config.getoption("long"):
-            item.add_marker(pytest.mark.skip(reason=f"{item.name} needs --long; ./task test:full runs it"))
+            item.add_marker(pytest.mark.skip(reason=f"{item.name} needs --long; test:celery and test:full run it"))
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -14,7 +14,7 @@ import (
 // goModules are the folders of the modules that have tests.
 var goModules = []string{".", "tools/connect", "tools/peers", "sdk-templates/go/adapters"}
 
-// taskTests are the test files that only their task can run, because it sets up what they need.
+// taskTests are the test files that only their task can run, with the dependencies that it installs.
 var taskTests = []struct{ pattern, task string }{
 	{"broker/page/test/*.test.ts", "page:test"},
 	{"sdk-templates/python/test/test_django.py", "test:django"},
