@@ -13,8 +13,8 @@ import (
 
 // The last release, with whose broker the rows are compared.
 const (
-	releaseVersion = "0.2.0"
-	releaseCommit  = "724797fc"
+	releaseVersion = "0.3.0"
+	releaseCommit  = "54902dea"
 )
 
 const (

@@ -1,0 +1,620 @@
+# yaml-language-server: $schema=../schema/domain.schema.json
+domain: queue
+number: 2
+doc: Durable work queues that deliver at least once.
+routes: queue
+mistakes: {malformed: QUEUE_BAD_REQUEST, route: QUEUE_BAD_REQUEST, denied: QUEUE_UNAUTHORIZED, not_accepted: QUEUE_FULL}
+
+field_sets:
+  job_options:
+    doc: >-
+      Options of a job that send, send_many, outboxes, commits and schedules all take. Give each one needs and
+      presence: flag.
+    fields:
+      - {name: priority, type: i32, min: -100, max: 100, default: 0, needs: job_control, presence: flag, doc: "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."}
+      - {name: group, type: string, bound: queue_group_bytes_max, needs: job_control, presence: flag, doc: "Jobs of one group run one at a time, in the order of sending, while groups take turns."}
+      - {name: unique, type: string, bound: queue_unique_bytes_max, needs: job_control, presence: flag, doc: "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."}
+      - {name: replace, type: bool, needs: job_control, presence: flag, doc: "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."}
+      - {name: keep_finished, type: u64, unit: ms, max: queue_keep_ms_max, nullable: true, needs: job_control, presence: flag, doc: "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."}
+  job_times:
+    doc: The times of a job that is sent directly, and not by a schedule.
+    fields:
+      - {name: run_at, type: u64, format: unix_ms, needs: job_control, presence: flag, doc: "When the job becomes ready, instead of a delay. A time in the past means now."}
+      - {name: delay_fraction, type: u32, unit: ms, min: 1, max: 999, fraction_of: delay, needs: job_control, presence: flag, doc: Added to the delay.}
+      - {name: expires_after_fraction, type: u32, unit: ms, min: 1, max: 999, fraction_of: expires_after, needs: job_control, presence: flag, doc: Added to expires_after.}
+
+enums:
+  outcome:
+    type: u8
+    closed: true
+    doc: How a reservation ends.
+    values:
+      complete: {value: 0, doc: "Remove the message, in any state."}
+      retry: {value: 1, doc: "Use an attempt, and redeliver after the delay or the backoff."}
+      reject: {value: 2, doc: Make the message a dead letter.}
+      snooze: {value: 3, doc: Redeliver after the delay without using an attempt.}
+      release: {value: 4, doc: Make the message ready at its position without using an attempt.}
+  message_state:
+    type: u8
+    closed: true
+    doc: Where a message is.
+    values:
+      ready: {value: 0, doc: It waits for a consumer.}
+      delayed: {value: 1, doc: "It waits for its delay, backoff or snooze to end."}
+      reserved: {value: 2, doc: A consumer is working on it.}
+      dead: {value: 3, doc: It is a dead letter.}
+  job_state:
+    type: u8
+    closed: true
+    doc: What has become of a job.
+    values:
+      unknown: {value: 0, doc: "The queue has no such job, or the job has finished and its record was not kept."}
+      ready: {value: 1, doc: It waits for a consumer.}
+      delayed: {value: 2, doc: "It waits for its delay, backoff or snooze to end."}
+      blocked: {value: 3, doc: It waits for another job with its group or unique key.}
+      running: {value: 4, doc: A consumer has reserved it.}
+      dead: {value: 5, doc: It is a dead letter.}
+      completed: {value: 6, doc: A consumer has completed it.}
+      cancelled: {value: 7, doc: "It was cancelled, replaced or purged."}
+  gate:
+    type: u8
+    closed: true
+    doc: Whether a queue's policy lets it deliver now.
+    values:
+      open: {value: 0, doc: Ready jobs are delivered.}
+      paused: {value: 1, doc: The queue is paused.}
+      concurrency: {value: 2, doc: As many jobs are running as the concurrency limit allows.}
+      rate: {value: 3, doc: The rate limit is used up.}
+      failover: {value: 4, doc: "It has groups, and waits until the handlers of the cluster's last leader have stopped."}
+
+structs:
+  reserved_message:
+    doc: A message and its reservation token.
+    fields:
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: body, type: bytes, bound: record_value_max, doc: What was enqueued.}
+  routed_message:
+    doc: A reserved message with its queue.
+    fields:
+      - {name: concrete_route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: body, type: bytes, bound: record_value_max, doc: What was enqueued.}
+  header:
+    doc: One header of a message.
+    method: {map: true}
+    fields:
+      - {name: key, type: string, bound: queue_header_name_bytes_max, doc: The name. It is case-sensitive and not empty.}
+      - {name: value, type: string, bound: queue_headers_bytes_max, doc: The value.}
+  entry:
+    doc: One message to send, with its options.
+    fields:
+      - {name: body, type: bytes, bound: record_value_max, doc: The message.}
+      - {name: delay, type: u64, unit: s, max: queue_delay_secs_max, presence: flag, doc: How long the broker holds the message back before a consumer can receive it.}
+      - {name: headers, type: list<header>, bound: queue_headers_max, bytes: queue_headers_bytes_max, presence: flag, doc: Strings that every delivery of the message carries.}
+      - {name: max_attempts, type: u32, min: 1, presence: flag, doc: "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max."}
+      - {name: expires_after, type: u64, unit: s, min: 1, max: queue_delay_secs_max, presence: flag, doc: "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler."}
+      - {include: job_options}
+      - {include: job_times}
+  delivery:
+    doc: A reserved message with its history.
+    fields:
+      - {name: concrete_route, type: route, bound: route_bytes_max, presence: flag, doc: "The queue, if the selector has a wildcard."}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: attempt, type: u32, min: 1, doc: One more than the attempts that the message has used.}
+      - {name: sent_at, type: u64, format: unix_ms, doc: When the broker accepted the message.}
+      - {name: headers, type: list<header>, bound: queue_headers_max, bytes: queue_headers_bytes_max, presence: flag, doc: The headers that it was sent with.}
+      - {name: last_error, type: string, bound: queue_reason_bytes_max, presence: flag, doc: Why the previous attempt failed.}
+      - {name: body, type: bytes, bound: record_value_max, presence: flag, doc: "The message, unless it fits no reply together with the other fields. READ_BODY then returns it."}
+      - {name: max_attempts, type: u32, min: 1, needs: job_control, presence: flag, doc: "The attempt whose failure makes the message a dead letter, if there is a limit."}
+  settlement:
+    doc: The end of one reservation.
+    fields:
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: sent_at, type: u64, format: unix_ms, doc: "From the delivery. It identifies the message where IDs restart, as with memory storage."}
+      - {name: outcome, type: outcome, doc: What happens to the message.}
+      - {name: delay, type: u64, unit: ms, max: queue_retry_delay_ms_max, presence: flag, doc: For retry and snooze. A retry without it uses the backoff.}
+      - {name: reason, type: string, bound: queue_reason_bytes_max, presence: flag, doc: For retry and reject.}
+      - {name: result, type: bytes, bound: queue_result_bytes_max, needs: job_control, presence: flag, doc: "For complete. It becomes part of the job's record."}
+  message_info:
+    doc: A message as it was at one moment.
+    fields:
+      - {name: id, type: u64, role: opaque, doc: The ID of the message.}
+      - {name: state, type: message_state, doc: Where the message is.}
+      - {name: attempts, type: u32, doc: How many attempts it has used.}
+      - {name: sent_at, type: u64, format: unix_ms, doc: When the broker accepted it.}
+      - {name: ready_at, type: u64, format: unix_ms, presence: flag, doc: When a delayed message becomes ready.}
+      - {name: headers, type: list<header>, bound: queue_headers_max, bytes: queue_headers_bytes_max, doc: The headers that it was sent with.}
+      - {name: last_error, type: string, bound: queue_reason_bytes_max, doc: "Why its last attempt failed, or why it is a dead letter. It is empty if nothing has failed."}
+      - {name: size, type: u32, doc: The length of the body in bytes.}
+      - {name: body, type: bytes, bound: record_value_max, presence: flag, doc: "The message. A body that fits no reply together with the other fields is absent, and must be read separately."}
+  file:
+    doc: A payload that travels in blocks and belongs to an item of this message.
+    fields: [{include: file}]
+  duplicate:
+    doc: An entry of a batch that stored nothing, because an unfinished job has its unique key.
+    fields:
+      - {name: entry, type: u32, doc: "Its index in the batch, from 0."}
+      - {name: message_id, type: u64, role: opaque, doc: The ID of that job.}
+  policy:
+    doc: The settings of a queue. Zero stands for the default.
+    fields:
+      - {name: paused, type: bool, doc: Whether nothing is delivered.}
+      - {name: concurrency, type: u32, doc: The most jobs that run at once.}
+      - {name: rate, type: u32, doc: The most deliveries in each rate_period.}
+      - {name: rate_period, type: u64, unit: ms, doc: The period of the rate.}
+      - {name: burst, type: u32, doc: The most deliveries at once after an idle time.}
+      - {name: group_concurrency, type: u32, doc: The most jobs of one group that run at once.}
+      - {name: max_attempts, type: u32, doc: After this many failed attempts a job becomes a dead letter.}
+      - {name: first_backoff, type: u64, unit: ms, doc: The backoff after a job's first failed attempt.}
+      - {name: longest_backoff, type: u64, unit: ms, doc: The backoff at which the doubling ends.}
+      - {name: keep_finished, type: u64, unit: ms, doc: How long the record of a completed or cancelled job stays.}
+      - {name: keep_dead, type: u64, unit: ms, doc: How long a dead letter stays.}
+  job_record:
+    doc: A job as it was at one moment, without its body.
+    fields:
+      - {name: id, type: u64, role: opaque, doc: The ID of the job.}
+      - {name: state, type: job_state, doc: What has become of it.}
+      - {name: attempts, type: u32, doc: How many of its attempts have failed.}
+      - {name: max_attempts, type: u32, doc: "Its limit of attempts, or 0 if there is none."}
+      - {name: priority, type: i32, doc: Its priority.}
+      - {name: group, type: string, bound: queue_group_bytes_max, doc: "Its group, or empty."}
+      - {name: unique, type: string, bound: queue_unique_bytes_max, doc: "Its unique key, or empty."}
+      - {name: sent_at, type: u64, format: unix_ms, presence: flag, doc: When the broker accepted it.}
+      - {name: ready_at, type: u64, format: unix_ms, presence: flag, doc: When a delayed job becomes ready.}
+      - {name: expires_at, type: u64, format: unix_ms, presence: flag, doc: When an unfinished job expires.}
+      - {name: finished_at, type: u64, format: unix_ms, presence: flag, doc: "When it was completed or cancelled, or became a dead letter."}
+      - {name: last_error, type: string, bound: queue_reason_bytes_max, doc: "Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed."}
+      - {name: progress, type: string, bound: queue_progress_bytes_max, doc: "What the handler of a running job has last reported, or empty."}
+      - {name: result, type: bytes, bound: queue_result_bytes_max, doc: "The result that its handler has set, or empty."}
+      - {name: result_dropped, type: bool, doc: Whether its result was not stored because storage was full.}
+
+operations:
+  enqueue:
+    message: 200
+    doc: Store one message.
+    access: {level: send, on: route, as: exact}
+    sdk_name: send
+    method:
+      returns: message_id
+      options: send_options
+      comparable: true
+      doc: >-
+        Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
+        cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key. With a
+        key, the SDK resends it after a lost connection.
+    other_methods:
+      submit:
+        result: queue_submission
+        needs: job_control
+        doc: >-
+          Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+          used, or an unfinished job has its unique key.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: body, type: bytes, bound: queue_body_max, doc: The message.}
+      - {name: delay, type: u64, unit: s, max: queue_delay_secs_max, presence: tail_flag, doc: How long the broker holds the message back before a consumer can receive it.}
+      - {name: headers, type: list<header>, bound: queue_headers_max, bytes: queue_headers_bytes_max, needs: jobs, presence: tail_flag, doc: Strings that every delivery of the message carries.}
+      - {name: max_attempts, type: u32, min: 1, needs: jobs, presence: tail_flag, doc: "After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max."}
+      - {name: expires_after, type: u64, unit: s, min: 1, max: queue_delay_secs_max, needs: jobs, presence: tail_flag, doc: "How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the delay, and does not interrupt a running handler."}
+      - {name: key, type: string, bound: queue_key_bytes_max, needs: jobs, presence: tail_flag, doc: "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."}
+      - {name: sequence, type: u64, default: 0, needs: jobs, presence: tail_flag, doc: "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."}
+      - {name: buffered, type: bool, needs: levels, presence: tail_flag, doc: "Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a sync succeeds."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
+      - {name: key_lifetime, type: u64, unit: s, min: 1, max: queue_key_lifetime_secs_max, needs: workers, presence: tail_flag, doc: "How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key."}
+      - {include: job_options}
+      - {include: job_times}
+    reply:
+      - {name: message_id, type: u64, role: opaque, doc: "The ID of the message, or of the one that it duplicates."}
+      - {name: duplicate, type: bool, needs: job_control, presence: tail_flag, doc: Whether nothing was stored because the message is a duplicate.}
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BACKEND_ERROR, QUEUE_SEQUENCE_GAP, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
+    envelope: coded
+    stores: true
+    clauses: [Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68]
+
+  reserve:
+    message: 202
+    doc: "Reserve messages for a time, optionally waiting for them."
+    access: {level: consume, on: selector, as: contained}
+    sdk_name: receive
+    request:
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The queues.}
+      - {name: reservation, type: u64, unit: s, min: 1, max: queue_reservation_secs_max, doc: Time from now until the reservation expires.}
+      - {name: batch, type: u32, unit: items, max: queue_batch_max, presence: flag, doc: "Maximum messages; absent or 0 means 1."}
+      - {name: wait, type: u64, unit: s, max: queue_wait_secs_max, above: clamp, presence: flag, doc: How long to wait for the first message.}
+    reply:
+      - {name: messages, type: list<reserved_message>, bound: queue_batch_max, bytes: reply_value_max, doc: The messages.}
+    other_reply:
+      name: reserve_routed
+      doc: The reply to a RESERVE whose selector has a wildcard.
+      fields:
+        - {name: messages, type: list<routed_message>, bound: queue_batch_max, bytes: reply_value_max, doc: The messages.}
+    parks: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    waits_for_data: true
+    clauses: [Q-04, Q-05, Q-06, Q-13]
+
+  extend:
+    message: 203
+    doc: Replace the expiry of a reservation.
+    access: {level: consume, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: reservation, type: u64, unit: s, min: 1, max: queue_reservation_secs_max, doc: Time from now until the reservation expires.}
+    reply: []
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_INVALID_TOKEN, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND, QUEUE_NOT_FOUND]
+    envelope: plain
+    priority: true
+    may_overtake: true
+    clauses: [Q-09, Q-21]
+
+  complete:
+    message: 204
+    doc: Remove a reserved message.
+    access: {level: consume, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+    reply: []
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_INVALID_TOKEN, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND, QUEUE_NOT_FOUND, QUEUE_BACKEND_ERROR]
+    envelope: plain
+    priority: true
+    clauses: [Q-08, Q-17, Q-21]
+
+  subscribe:
+    message: 207
+    doc: Subscribe to notifications of ready messages in matching queues.
+    access: {level: read, on: pattern, as: contained}
+    mistakes: {malformed: QUEUE_INVALID_SUBSCRIPTION_PATTERN, route: QUEUE_INVALID_SUBSCRIPTION_PATTERN}
+    request:
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
+    reply:
+      - {name: form, type: u8, const: 1, doc: Always 1.}
+      - {name: subscription_id, type: u64, role: registration, nonzero: true, doc: The registration.}
+    idempotent: {by: [session, pattern]}
+    registers: notify
+    errors: [QUEUE_INVALID_SUBSCRIPTION_PATTERN, QUEUE_SUBSCRIPTION_LIMIT, QUEUE_UNAUTHORIZED, QUEUE_FULL]
+    envelope: plain
+    clauses: [W-91, W-93]
+
+  unsubscribe:
+    message: 208
+    doc: Remove a registration of this session. Removing an unknown one succeeds.
+    access: {level: read, on: pattern, as: contained}
+    mistakes: {malformed: QUEUE_INVALID_SUBSCRIPTION_PATTERN, route: QUEUE_INVALID_SUBSCRIPTION_PATTERN}
+    request:
+      - {name: pattern, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
+    reply: []
+    idempotent: {by: [session, pattern]}
+    errors: [QUEUE_INVALID_SUBSCRIPTION_PATTERN, QUEUE_UNAUTHORIZED, QUEUE_FULL]
+    envelope: plain
+    clauses: [W-95]
+
+  enqueue_batch:
+    message: 210
+    doc: Store several messages in one queue, all or none.
+    needs: jobs
+    access: {level: send, on: route, as: exact}
+    sdk_name: send_many
+    method:
+      result: queue_receipt
+      options: send_many_options
+      omits: [duplicates]
+      doc: >-
+        Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
+        from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its
+        ID unused; submit_many lists those.
+    other_methods:
+      submit_many:
+        result: queue_batch_submission
+        needs: job_control
+        doc: Stores messages as send_many does, and also lists the entries whose unique key was taken.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: entries, type: list<entry>, bound: queue_batch_max, bytes: record_value_max, doc: "The messages, at least one."}
+      - {name: key, type: string, bound: queue_key_bytes_max, presence: flag, doc: "An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the original ID."}
+      - {name: sequence, type: u64, default: 0, presence: flag, doc: "Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the latest. A skipped number is rejected."}
+      - {name: buffered, type: bool, needs: levels, presence: tail_flag, doc: "Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until a sync succeeds."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the entries."}
+      - {name: upload, type: uuid, format: upload, role: opaque, needs: workers, presence: tail_flag, doc: "A file that holds the entries, whose own list is then empty."}
+      - {name: key_lifetime, type: u64, unit: s, min: 1, max: queue_key_lifetime_secs_max, needs: workers, presence: tail_flag, doc: "How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key."}
+    reply:
+      - {name: first_id, type: u64, role: opaque, doc: The ID of the first message.}
+      - {name: duplicate, type: bool, doc: "Whether the key and sequence were already used, so that nothing was stored."}
+      - {name: duplicates, type: list<duplicate>, bound: queue_batch_max, bytes: reply_value_max, needs: job_control, presence: tail_flag, doc: The entries that stored nothing because their unique key was taken.}
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BACKEND_ERROR, QUEUE_SEQUENCE_GAP, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
+    envelope: coded
+    stores: true
+    clauses: [Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68]
+
+  take:
+    message: 211
+    doc: Reserve messages as RESERVE does, and return each with its history.
+    needs: jobs
+    access: {level: consume, on: selector, as: contained}
+    request:
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The queues.}
+      - {name: reservation, type: u64, unit: s, min: 1, max: queue_reservation_secs_max, doc: Time from now until the reservation expires.}
+      - {name: batch, type: u32, unit: items, min: 1, max: queue_batch_max, doc: Maximum messages.}
+      - {name: wait, type: u64, unit: s, max: queue_wait_secs_max, above: clamp, doc: How long to wait for the first message.}
+      - {name: settles, type: bool, doc: "Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations behave like those of RESERVE."}
+      - {name: attachments, type: bool, needs: transfer, presence: tail_flag, doc: Also deliver messages that have an attachment.}
+    reply:
+      - {name: waited, type: u64, unit: ms, doc: "How long the request was parked, rounded down. The reservations began after that."}
+      - {name: deliveries, type: list<delivery>, bound: queue_batch_max, bytes: reply_value_max, doc: The messages.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large bodies and attachments of the deliveries."}
+    parks: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    waits_for_data: true
+    clauses: [Q-04, Q-06, Q-13, Q-44, Q-49, Q-50]
+
+  keep:
+    message: 212
+    doc: Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
+    needs: jobs
+    access: {level: consume, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: reservation, type: u64, unit: s, min: 1, max: queue_reservation_secs_max, doc: The time that the client asks for.}
+    reply:
+      - {name: granted, type: u64, unit: ms, min: 1, doc: "Time from now until the reservation expires: the requested time unless queue_resume_ms limits it, plus the grace period during a shutdown."}
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND, QUEUE_BACKEND_ERROR]
+    envelope: coded
+    priority: true
+    may_overtake: true
+    delays_drain: false
+    clauses: [Q-45, Q-46]
+
+  settle:
+    message: 213
+    doc: End reservations in one queue, each with its outcome. It is safe to resend.
+    needs: jobs
+    access: {level: consume, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: settlements, type: list<settlement>, bound: queue_batch_max, bytes: record_value_max, doc: The reservations.}
+      - {name: unconfirmed, type: list<u64>, bound: queue_batch_max, needs: workers, presence: tail_flag, doc: "The tokens of those retries whose handler returned without an error after it was cancelled."}
+    reply:
+      - {name: stale, type: list<u64>, bound: queue_batch_max, doc: "IDs of the messages that were left as they are, because the message or the reservation no longer exists."}
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BACKEND_ERROR]
+    envelope: coded
+    priority: true
+    clauses: [Q-17, Q-47, Q-48]
+
+  peek:
+    message: 214
+    doc: Read one page of a queue's messages without reserving them.
+    needs: jobs
+    access: {level: write, on: route, as: exact}
+    method:
+      options: peek_options
+      doc: >-
+        Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
+        moment. It needs write access. An unknown queue is empty.
+    paged: {by: after, items: messages, next: next}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: after, type: u64, role: opaque, presence: flag, doc: Start after the message with this ID.}
+      - {name: state, type: message_state, presence: flag, doc: Only messages in this state.}
+      - {name: page_size, type: u32, unit: items, min: 1, max: queue_batch_max, presence: flag, doc: How many messages one request reads at most.}
+    reply:
+      - {name: next, type: u64, role: opaque, presence: flag, doc: "Where the next page starts, if there may be one."}
+      - {name: messages, type: list<message_info>, bound: queue_batch_max, bytes: reply_value_max, doc: "The messages. A page that is not the last may be empty."}
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [Q-51]
+
+  remove:
+    message: 215
+    doc: Remove a message that is waiting, or with force one that is reserved.
+    needs: jobs
+    access: {level: write, on: route, as: exact}
+    sdk_name: cancel
+    method:
+      doc: >-
+        Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
+        message, is left as it is, and the call fails.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The ID that sending returned.}
+      - {name: force, type: bool, needs: job_control, presence: tail_flag, doc: "Also remove a reserved message. Its handler is cancelled at its next renewal."}
+    reply: []
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_MESSAGE_NOT_FOUND, QUEUE_MESSAGE_NOT_WAITING, QUEUE_BACKEND_ERROR]
+    envelope: coded
+    clauses: [Q-17, Q-52]
+
+  read_body:
+    message: 216
+    doc: Read the body of one message, in any state.
+    needs: jobs
+    access: {level: consume, on: route, as: exact}
+    method:
+      returns: body
+      doc: Returns the body of a message without reserving it. Use it for a large body that peeking left out.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The ID of the message.}
+    reply:
+      - {name: body, type: bytes, bound: reply_value_max, doc: The message.}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The message's large body and its attachment."}
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_MESSAGE_NOT_FOUND, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
+    envelope: coded
+    clauses: [Q-51]
+
+  key_limits:
+    message: 217
+    doc: Read how long the broker remembers idempotency keys.
+    needs: workers
+    access: {level: send, on: route, as: exact}
+    method:
+      result: queue_key_limits
+      doc: Returns how long the broker remembers the idempotency keys of a queue, by default and at most.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue. It need not exist.}
+    reply:
+      - {name: window, type: u64, unit: ms, doc: "How long a key without a lifetime is remembered: the broker's queue_key_ms."}
+      - {name: longest_lifetime, type: u64, unit: s, doc: "The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete."}
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL]
+    envelope: coded
+    clauses: [Q-55]
+
+  configure:
+    message: 218
+    doc: Change the settings of a queue's policy that are given.
+    needs: job_control
+    access: {level: all, on: route, as: exact}
+    method:
+      doc: >-
+        Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets a
+        setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant #*.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue. It need not exist.}
+      - {name: paused, type: bool, nullable: true, presence: flag, doc: "Whether nothing is delivered. Sending, running jobs and expiry go on."}
+      - {name: concurrency, type: u32, nullable: true, presence: flag, doc: "The most jobs that run at once across all consumers, or 0 for no limit."}
+      - {name: rate, type: u32, max: queue_rate_max, nullable: true, presence: flag, doc: "The most deliveries in each rate_period across all consumers, or 0 for no limit."}
+      - {name: rate_period, type: u64, unit: ms, max: queue_rate_period_ms_max, nullable: true, presence: flag, doc: "The period of the rate, or 0 for one second."}
+      - {name: burst, type: u32, max: queue_rate_max, nullable: true, presence: flag, doc: "The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one."}
+      - {name: group_concurrency, type: u32, nullable: true, presence: flag, doc: "The most jobs of one group that run at once, or 0 for one. Only one keeps their order."}
+      - {name: max_attempts, type: u32, nullable: true, presence: flag, doc: "After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's queue_attempts_max."}
+      - {name: first_backoff, type: u64, unit: ms, max: queue_retry_delay_ms_max, nullable: true, presence: flag, doc: "The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms."}
+      - {name: longest_backoff, type: u64, unit: ms, max: queue_retry_delay_ms_max, nullable: true, presence: flag, doc: "The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is longer."}
+      - {name: keep_finished, type: u64, unit: ms, max: queue_keep_ms_max, nullable: true, presence: flag, doc: "How long the record of a completed or cancelled job stays, or 0 for no record."}
+      - {name: keep_dead, type: u64, unit: ms, max: queue_keep_ms_max, nullable: true, presence: flag, doc: "How long a dead letter stays, or 0 for ever."}
+    reply: []
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BACKEND_ERROR]
+    envelope: coded
+    clauses: [Q-60, Q-61, Q-62]
+
+  info:
+    message: 219
+    doc: Read the policy and the counts of a queue.
+    needs: job_control
+    access: {level: read, on: route, as: exact}
+    method:
+      result: queue_info
+      doc: Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+    reply:
+      - {name: ready, type: u64, doc: Jobs that wait for a consumer.}
+      - {name: delayed, type: u64, doc: "Jobs that wait for a delay, backoff or snooze to end."}
+      - {name: blocked, type: u64, doc: Jobs that wait for another job with their group or unique key.}
+      - {name: running, type: u64, doc: Jobs that are reserved.}
+      - {name: dead, type: u64, doc: Dead letters.}
+      - {name: finished, type: u64, doc: Records of completed and cancelled jobs.}
+      - {name: groups, type: u64, doc: Groups with a job that is due.}
+      - {name: gate, type: gate, doc: Whether the policy lets it deliver now.}
+      - {name: policy, type: policy, doc: Its settings.}
+      - {name: held_group, type: string, bound: queue_group_bytes_max, presence: flag, doc: "Of the groups with a blocked job, the one that has gone longest without finishing a job."}
+      - {name: held_by, type: u64, role: opaque, presence: flag, doc: The ID of the first job of that group.}
+      - {name: held_for, type: u64, unit: ms, presence: flag, doc: "How long that has lasted, at most since the broker's start."}
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL]
+    envelope: coded
+    clauses: [Q-63]
+
+  purge:
+    message: 220
+    doc: Remove every message and every record of a queue.
+    needs: job_control
+    access: {level: all, on: route, as: exact}
+    method:
+      returns: count
+      doc: >-
+        Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs once
+        that is durable. The policy stays. It needs the grant #*.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: finished_only, type: bool, presence: flag, doc: "Remove only the records of finished jobs, and return their number."}
+    reply:
+      - {name: count, type: u64, doc: How many jobs were removed.}
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_BACKEND_ERROR]
+    envelope: coded
+    clauses: [Q-63]
+
+  get:
+    message: 221
+    doc: Read the record of a job.
+    needs: job_control
+    access: {level: write, on: route, as: exact}
+    method:
+      returns: record
+      doc: >-
+        Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue has
+        keep_finished. It needs write access.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The ID that sending returned.}
+    reply:
+      - {name: record, type: job_record, doc: The job.}
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [Q-70]
+
+  wait:
+    message: 222
+    doc: Read the record of a job once it has finished.
+    needs: job_control
+    access: {level: write, on: route, as: exact}
+    method:
+      returns: record
+      doc: >-
+        Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it returns
+        the record in its present state. Use keep_finished, or a job that finishes before the call is unknown. It needs write
+        access.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The ID that sending returned.}
+      - {name: wait, type: u64, unit: ms, max: queue_job_wait_ms_max, doc: How long to wait.}
+    reply:
+      - {name: record, type: job_record, doc: The job.}
+    parks: true
+    waits_for_data: true
+    read_only: true
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [Q-72]
+
+  progress:
+    message: 223
+    doc: Report how far a reserved job has come.
+    needs: job_control
+    access: {level: consume, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: message_id, type: u64, role: opaque, doc: The message.}
+      - {name: token, type: u64, role: capability, doc: The reservation.}
+      - {name: progress, type: string, bound: queue_progress_bytes_max, doc: "Any text, such as a percentage or JSON."}
+    reply: []
+    errors: [QUEUE_BAD_REQUEST, QUEUE_UNAUTHORIZED, QUEUE_FULL, QUEUE_INFLIGHT_EXPIRED, QUEUE_MESSAGE_NOT_FOUND]
+    envelope: coded
+    clauses: [Q-73]
+
+messages:
+  notify:
+    message: 209
+    class: push
+    direction: to_client
+    doc: A message has become ready.
+    fields:
+      - {name: subscription_id, type: u64, role: registration, doc: The registration that matched.}
+      - {name: concrete_route, type: route, bound: route_bytes_max, doc: The queue.}
+      - {name: ready, type: u64, doc: Messages that can be reserved.}
+      - {name: delayed, type: u64, doc: Messages that are still delayed.}
+      - {name: inflight, type: u64, doc: Messages that are reserved.}
+    overflow: end_registration
+    clauses: [Q-19]
