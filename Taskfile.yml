@@ -13,7 +13,7 @@ includes:
 vars:
   COMMIT:
     sh: git rev-parse --short=12 HEAD 2>/dev/null || echo unknown
-  LDFLAGS: -X github.com/fitzwire/fitz/internal/version.Commit={{.COMMIT}}
+  LDFLAGS: -w -X github.com/fitzwire/fitz/internal/version.Commit={{.COMMIT}}
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # ONE_IN=4 runs a quarter of test:programs, of test:race and of the parts that start with ?. The commit's hash picks them.

@@ -18,7 +18,6 @@ tasks:
 
   bench:peers:
     desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 80 minutes); arguments after -- go to tools/peers
-    env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:

@@ -256,7 +256,7 @@ tasks:
     desc: Compile the tests of test:race into Go's build cache, without running them
     env: {GOGC: 400}
     cmds:
-      - go list -race -test -export $({{.GO_SUITE}} race -list) >/dev/null
+      - CGO_ENABLED=1 go list -tags=pebblegozstd -race -test -export $({{.GO_SUITE}} race -list) >/dev/null
 
   build:modules:
     desc: Fill Go's build cache for test:connectors:ci, test:peers:ci and test:adapters, without running tests

@@ -39,10 +39,13 @@ func (c *buildCommand) Run(s *session) error {
 	return build(s.ctx, s.root, chosen[0], commit, "", out)
 }
 
+// buildFlags compile a package as tools/tasks/mode.sh does, so that tests cover the code that ships.
+const buildFlags = "-trimpath -gcflags=all=-dwarf=false -buildvcs=false"
+
 // environment makes a build independent of what the caller has set: no C, the oldest processors of each platform, the Go that runs already.
 func (t target) environment(cache string) []string {
-	environ := []string{"GOOS=" + t.os, "GOARCH=" + t.arch, "CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOFLAGS=", "GOEXPERIMENT=", "GOFIPS140=off",
-		"GOWORK=off", "GOTOOLCHAIN=local"}
+	environ := []string{"GOOS=" + t.os, "GOARCH=" + t.arch, "CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOFIPS140=off",
+		"GOFLAGS=" + buildFlags, "GOWORK=off", "GOTOOLCHAIN=local"}
 	if cache != "" {
 		environ = append(environ, "GOCACHE="+cache)
 	}
@@ -59,7 +62,7 @@ func build(ctx context.Context, root string, t target, commit, cache, out string
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
-	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
+	args := []string{"build", "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
 	for _, m := range goModules() {
 		if _, err := output(ctx, filepath.Join(root, m.folder), t.environment(cache), "go", slices.Concat(args, m.packages)...); err != nil {
 			return fmt.Errorf("%s: %w", t, err)

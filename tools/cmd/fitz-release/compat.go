@@ -15,7 +15,6 @@ func (r *release) checkCompatibility(noSDKs bool) error {
 	guard := exec.CommandContext(r.ctx, "go", args...)
 	// The guard compiles the programs. With the release's settings, the host's build reuses that work.
 	guard.Env = append(os.Environ(), r.host.environment("")...)
-	guard.Env = append(guard.Env, "GOFLAGS=-trimpath -buildvcs=false")
 	guard.Dir, guard.Stdout, guard.Stderr = r.root, r.session, r.session
 	guard.WaitDelay = 10 * time.Second // after a cancellation, a child of go run may hold the pipe open
 	return guard.Run()

@@ -373,11 +373,11 @@ func TestVerifyProgram(t *testing.T) {
 	if !slices.Contains(targets, host) {
 		t.Skipf("%s is no platform of a release", host)
 	}
-	program := small(t, host, "-trimpath")
+	program := small(t, host)
 	if err := verifyProgram(host, programs[0], program); err != nil {
 		t.Error(err)
 	}
-	if again := small(t, host, "-trimpath"); !bytes.Equal(program, again) {
+	if again := small(t, host); !bytes.Equal(program, again) {
 		t.Error("the same source in two folders gives two programs")
 	}
 	if err := verifyProgram(host, programs[1], program); err == nil || !strings.Contains(err.Error(), programs[0]) {
@@ -388,7 +388,7 @@ func TestVerifyProgram(t *testing.T) {
 			t.Errorf("it was taken for one of %s", other)
 		}
 	}
-	if err := verifyProgram(host, programs[0], small(t, host)); err == nil || !strings.Contains(err.Error(), "-trimpath") {
+	if err := verifyProgram(host, programs[0], small(t, host, "-trimpath=false")); err == nil || !strings.Contains(err.Error(), "-trimpath") {
 		t.Errorf("paths of this machine are in it: %v", err)
 	}
 	if err := verifyProgram(host, programs[0], []byte("text")); err == nil {

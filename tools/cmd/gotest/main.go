@@ -93,6 +93,10 @@ func (c command) test(ctx context.Context, call call) error {
 	args := slices.Concat([]string{"test", "-json"}, call.filter, call.packages, call.flags)
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir, cmd.Stderr = c.dir, os.Stderr
+	if slices.Contains(call.flags, "-race") { // the detector needs cgo, but the store keeps the compressor that ships
+		cmd.Args = slices.Insert(cmd.Args, 2, "-tags=pebblegozstd")
+		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=1")
+	}
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
