@@ -1491,8 +1491,8 @@ function callHook(hook) {
 }
 
 // ../../generated/typescript/src/gen/defaults.ts
-var specVersion = "0.3.0";
-var specFingerprint = 0x7b596c834190b343n;
+var specVersion = "0.4.0";
+var specFingerprint = 0x0e54ae3c99bc1b2dn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -11,8 +11,8 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // Version and fingerprint of the specification that this package was made from. A difference of the fingerprint is only
 // reported, never a reason to refuse.
 const (
-	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x7b596c834190b343
+	SpecVersion            = "0.4.0"
+	SpecFingerprint uint64 = 0x0e54ae3c99bc1b2d
 	HelloVersion           = 1
 )
 

@@ -6,8 +6,8 @@ use crate::base::operation::{Backoff};
 use std::time::Duration;
 
 /// Version of the specification.
-pub const SPEC_VERSION: &str = "0.3.0";
-pub const SPEC_FINGERPRINT: u64 = 0x7b596c834190b343;
+pub const SPEC_VERSION: &str = "0.4.0";
+pub const SPEC_FINGERPRINT: u64 = 0x0e54ae3c99bc1b2d;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -2,8 +2,8 @@
 
 import type { Backoff } from '../base/operation.js';
 
-export const specVersion = '0.3.0';
-export const specFingerprint = 0x7b596c834190b343n;
+export const specVersion = '0.4.0';
+export const specFingerprint = 0x0e54ae3c99bc1b2dn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

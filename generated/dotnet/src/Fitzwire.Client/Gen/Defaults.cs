@@ -5,8 +5,8 @@ namespace Fitzwire.Wire;
 
 internal static class Defaults
 {
-    public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x7b596c834190b343;
+    public const string SpecVersion = "0.4.0";
+    public const ulong SpecFingerprint = 0x0e54ae3c99bc1b2d;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
