@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"go.uber.org/goleak"
 
+	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -43,6 +44,8 @@ type world struct {
 	mu     sync.Mutex
 	before func(errorfs.Op) error
 }
+
+func (w *world) Attachment() *attachment.Domain { return storetest.Attachment(w.World) }
 
 func newWorld(t *testing.T, o storetest.Options) *world {
 	w := &world{t: t}
@@ -91,7 +94,7 @@ func (w *world) stallFiles(kind errorfs.OpKind) (stalled <-chan struct{}, resume
 func (w *world) status() adminapi.AttachmentStatus {
 	w.Settle()
 	var s adminapi.Status
-	w.Attachment.Status(&s)
+	w.Attachment().Status(&s)
 	return s.Attachments
 }
 
@@ -100,8 +103,8 @@ func (w *world) expectNothing() {
 	w.t.Helper()
 	status := w.status()
 	names, _ := w.Disk().List("data/attachments") // it may be missing
-	if status != (adminapi.AttachmentStatus{}) || len(names) > 0 || w.Attachment.PipeBytes() > 0 || w.Store.FileStore().Total().CountedNames() > 0 {
-		w.t.Errorf("left are %+v, the files %v and %d bytes of pipes", status, names, w.Attachment.PipeBytes())
+	if status != (adminapi.AttachmentStatus{}) || len(names) > 0 || w.Attachment().PipeBytes() > 0 || w.Store.FileStore().Total().CountedNames() > 0 {
+		w.t.Errorf("left are %+v, the files %v and %d bytes of pipes", status, names, w.Attachment().PipeBytes())
 	}
 }
 

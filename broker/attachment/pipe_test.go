@@ -158,7 +158,7 @@ func TestEveryFamilyHasPipesForOneCall(t *testing.T) {
 			s := w.Session()
 			s.FamilyNumber, sessions = family, append(sessions, s)
 			request := w.create(s, true, 0)
-			if link, code, _ := w.Attachment.Attach(family, store.File{ID: request.ID}, false); code != 0 || link.Crowded() {
+			if link, code, _ := w.Attachment().Attach(family, store.File{ID: request.ID}, false); code != 0 || link.Crowded() {
 				t.Fatalf("the call of family %d of %d cannot wait for a worker (%v)", family, families, code)
 			}
 			w.create(s, true, 0)
@@ -167,7 +167,7 @@ func TestEveryFamilyHasPipesForOneCall(t *testing.T) {
 			}
 		}
 		most := w.Limits.AttachmentPipeBytesMax + int64(families-1)*w.Limits.AttachmentPipeFloorBytes
-		if got := w.Attachment.PipeBytes(); got > most {
+		if got := w.Attachment().PipeBytes(); got > most {
 			t.Errorf("%d families reserve %d bytes, more than %d", families, got, most)
 		}
 		for _, s := range sessions {
@@ -203,7 +203,7 @@ func TestWaitingCallsLeaveAWindowOfTheFloor(t *testing.T) {
 
 func (w *world) attach(f store.File, isBody bool, want wire.Code) *attachment.Link {
 	w.t.Helper()
-	link, code, _ := w.Attachment.Attach(1, f, isBody)
+	link, code, _ := w.Attachment().Attach(1, f, isBody)
 	if code != want {
 		w.t.Fatalf("Attach gives %v, want %v", code, want)
 	}
@@ -258,7 +258,7 @@ func TestBodyInAPipeReservesOnlyItsBlocks(t *testing.T) {
 	s := w.Session()
 	x := w.create(s, true, 3*block)
 	w.attach(store.File{ID: x.ID, Size: block + 5}, true, 0).Release()
-	if got := w.Attachment.PipeBytes(); got != 2*block {
+	if got := w.Attachment().PipeBytes(); got != 2*block {
 		t.Errorf("a body of two blocks reserves %d bytes", got)
 	}
 	w.attach(x.file(), true, wire.CodeAttachmentBadRequest)

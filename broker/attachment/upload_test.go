@@ -116,7 +116,7 @@ func TestIDsAndKeysWorkOnlyInTheirFamily(t *testing.T) {
 		w.expect(x.read(stranger, 0), wire.CodeAttachmentNotFound)
 		w.expect(x.write(stranger, 0), wire.CodeAttachmentNotFound)
 		w.expect(x.drop(stranger), 0)
-		if _, code, _ := w.Attachment.Attach(2, x.file(), true); code != wire.CodeAttachmentNotFound {
+		if _, code, _ := w.Attachment().Attach(2, x.file(), true); code != wire.CodeAttachmentNotFound {
 			t.Errorf("another family's call gives %v", code)
 		}
 		x.Key = x.ID
@@ -199,7 +199,7 @@ func TestSessionWaitsWhileTooManyBlocksWaitForTheDisk(t *testing.T) {
 	<-stalled
 	go func() {
 		defer resume()
-		for w.Attachment.QueuedBytes() <= block && t.Context().Err() == nil { // until the second block waits too
+		for w.Attachment().QueuedBytes() <= block && t.Context().Err() == nil { // until the second block waits too
 			runtime.Gosched()
 		}
 	}()

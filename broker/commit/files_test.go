@@ -106,15 +106,17 @@ func TestAFileLastsAsLongAsItsOwner(t *testing.T) {
 			c.must(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobs, MessageID: id}, nil)
 		}},
 		"cancel": {message, func(w *storetest.World, _ client, _ uint64) {
-			_, _ = w.Queue.CancelWaiting(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).CancelWaiting(t.Context(), 1, queue, everyID)
 		}},
-		"purge": {message, func(w *storetest.World, _ client, _ uint64) { _, _ = w.Queue.PurgeAll(t.Context(), 1, queue) }},
+		"purge": {message, func(w *storetest.World, _ client, _ uint64) {
+			_, _ = storetest.Queue(w).PurgeAll(t.Context(), 1, queue)
+		}},
 		"dead letter, requeued and dropped": {message, func(w *storetest.World, c client, _ uint64) {
 			c.settle(c.takeAttached(), wire.QueueOutcomeReject)
-			_, _ = w.Queue.Retry(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).Retry(t.Context(), 1, queue, everyID)
 			w.Check()
 			c.settle(c.takeAttached(), wire.QueueOutcomeReject)
-			_, _ = w.Queue.DropDead(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).DropDead(t.Context(), 1, queue, everyID)
 		}},
 		"overwrite": {key, func(_ *storetest.World, c client, _ uint64) { c.committed(c.start(key)) }},
 		"delete": {key, func(_ *storetest.World, c client, _ uint64) {
@@ -262,16 +264,16 @@ func TestOperatorsSeeSizes(t *testing.T) {
 		return true
 	}
 	queues, _ := route.Queue.ParseSelector(jobs)
-	_ = w.KV.Keys(t.Context(), 1, routeOf(&route.KV, keyspace), nil, nil, 9, func(x adminapi.KVKey) bool {
+	_ = storetest.KV(w).Keys(t.Context(), 1, routeOf(&route.KV, keyspace), nil, nil, 9, func(x adminapi.KVKey) bool {
 		return show(x.Size, x.LargeValue, x.HasAttachment, x.AttachmentSize)
 	})
-	_ = w.Stream.Records(t.Context(), 1, routeOf(&route.Stream, log), 1, 9, func(x adminapi.StreamRecord) bool {
+	_ = storetest.Stream(w).Records(t.Context(), 1, routeOf(&route.Stream, log), 1, 9, func(x adminapi.StreamRecord) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
-	_ = w.Queue.Messages(t.Context(), 1, routeOf(&route.Queue, jobs), "", 0, 9, func(x adminapi.QueueMessage) bool {
+	_ = storetest.Queue(w).Messages(t.Context(), 1, routeOf(&route.Queue, jobs), "", 0, 9, func(x adminapi.QueueMessage) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
-	_ = w.Queue.DeadLetters(t.Context(), 1, queues, func(x adminapi.DeadLetter) bool {
+	_ = storetest.Queue(w).DeadLetters(t.Context(), 1, queues, func(x adminapi.DeadLetter) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
 	if shown != strings.Repeat("4 true true 10\n", 4) || w.Metric("fitz_queue_ready_with_files") != 0 {
@@ -291,7 +293,7 @@ func TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged(t *testing.T) {
 	}
 	w.Store.Submit(store.Change{Batch: damage})
 	w.Settle()
-	for name, d := range map[string]domain.Stored{"kv": w.KV, "queue": w.Queue, "stream": w.Stream} {
+	for name, d := range map[string]domain.Stored{"kv": storetest.KV(w), "queue": storetest.Queue(w), "stream": storetest.Stream(w)} {
 		if _, err := d.Check(); err == nil {
 			t.Errorf("%s does not miss its reference", name)
 		}

@@ -232,12 +232,12 @@ func TestConsumersTakeTurns(t *testing.T) {
 			family uint32
 			route  string
 		}{{1, jobs}, {1, jobs + "2"}, {2, jobs}} {
-			counts = append(counts, w.Queue.Unfinished(q.family, queueRoute(t, q.route)).Jobs)
+			counts = append(counts, w.Queue().Unfinished(q.family, queueRoute(t, q.route)).Jobs)
 		}
 		return fmt.Sprint(counts)
 	}
 	for range 3 {
-		w.Consumer.ServeTurn()
+		w.Consumer().ServeTurn()
 	}
 	equal(t, made(), "[1024 1024 1]")
 	w.Settle()

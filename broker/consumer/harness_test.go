@@ -9,7 +9,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -52,6 +54,12 @@ type world struct {
 	t   testing.TB
 	log *strings.Builder // read it only when the world has settled
 }
+
+func (w *world) Consumer() *consumer.Domain { return storetest.Consumer(w.World) }
+
+func (w *world) Queue() *queue.Domain { return storetest.Queue(w.World) }
+
+func (w *world) Stream() *stream.Domain { return storetest.Stream(w.World) }
 
 func start(t testing.TB, o storetest.Options) world {
 	log := &strings.Builder{}

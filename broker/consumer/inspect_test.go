@@ -23,7 +23,7 @@ func queues(t testing.TB, text string) pattern.Selector {
 // listed returns the consumer of jobs as the admin interface shows it.
 func (w world) listed() (item adminapi.StreamConsumer) {
 	w.t.Helper()
-	equal(w.t, w.Consumer.Consumers(w.t.Context(), 1, queues(w.t, jobs), func(x adminapi.StreamConsumer) bool {
+	equal(w.t, w.Consumer().Consumers(w.t.Context(), 1, queues(w.t, jobs), func(x adminapi.StreamConsumer) bool {
 		item = x
 		return true
 	}), nil)
@@ -32,7 +32,7 @@ func (w world) listed() (item adminapi.StreamConsumer) {
 
 // troubles returns how many families have a stopped consumer, and how many one near retention.
 func (w world) troubles() string {
-	stopped, near := w.Consumer.Troubles()
+	stopped, near := w.Consumer().Troubles()
 	return fmt.Sprint(len(stopped), len(near))
 }
 
@@ -109,7 +109,7 @@ func TestStoppedConsumerNeedsAttention(t *testing.T) {
 
 func TestSeriesOfConsumersAreLimited(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerMetricsSeriesMax = 2 })
-	w.Consumer.QueueMetrics = []pattern.Selector{queues(t, "queue://r/a/*")}
+	w.Consumer().QueueMetrics = []pattern.Selector{queues(t, "queue://r/a/*")}
 	for i, queue := range []string{jobs + "1", jobs + "2", jobs + "3", "queue://r/unselected/q"} {
 		equal(t, w.create(creation{Queue: queue, Selector: fmt.Sprint(area, i)}), 0)
 		w.append(fmt.Sprint(area, i), strings.Repeat("a ", 1<<i))

@@ -174,7 +174,7 @@ func TestLimitsOfAFamily(t *testing.T) {
 func TestCreatingWaitsForTheFormat(t *testing.T) {
 	w := inMemory(t, nil)
 	format := uint64(store.FirstFormatWithStreamControl - 1)
-	w.Stream.Format = func() uint64 { return format }
+	w.Stream().Format = func() uint64 { return format }
 	equal(t, w.create(creation{Queue: jobs, Selector: every}), wire.CodeStreamBusy)
 	equal(t, w.delete(jobs), false)
 	format++

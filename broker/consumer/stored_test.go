@@ -87,7 +87,7 @@ func TestRestoreReturnsToThePositionOfTheBackup(t *testing.T) {
 	w.Restore(backup.Bytes())
 	w.append(area+"x", "d")
 	equal(t, w.complete(1)+w.complete(1)+w.complete(1), "abd")
-	summary, err := w.Consumer.Check()
+	summary, err := w.Consumer().Check()
 	equal(t, fmt.Sprint(summary, err), "stream consumers: 1<nil>")
 }
 

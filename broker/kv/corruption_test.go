@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	routes "github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -33,7 +34,7 @@ func TestCorruptPairFailsOnlyItsReads(t *testing.T) {
 		x.expect(0, x.commit(), nil)
 	}
 	all, _ := routes.KV.ParseSelector("kv://**")
-	err := w.KV.Routes(t.Context(), 1, all, func(item adminapi.KVRoute) bool {
+	err := storetest.KV(w).Routes(t.Context(), 1, all, func(item adminapi.KVRoute) bool {
 		t.Errorf("%+v is listed without all its keys", item)
 		return true
 	})

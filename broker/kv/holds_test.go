@@ -378,7 +378,7 @@ func TestSalvageDropsMarksWithoutTheirRow(t *testing.T) {
 	damage.Set(markOf("written"), mark)
 	w.Store.Submit(store.Change{Batch: damage})
 	w.Settle()
-	if _, err := w.KV.Check(); err == nil {
+	if _, err := storetest.KV(w).Check(); err == nil {
 		t.Fatal("the check accepts a mark of an earlier version")
 	}
 	damage = nil

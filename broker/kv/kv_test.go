@@ -290,7 +290,7 @@ func TestTransactionsLeftOpen(t *testing.T) {
 	w.Advance(domain.Ms(w.Limits.KVTxIdleMs) - time.Minute)
 	expectMetric(t, w, "fitz_kv_rollbacks_total", float64(w.Limits.KVTxPerFamilyMax))
 	expectMetric(t, w, "fitz_storage_oldest_snapshot_seconds", 0)
-	if n := w.KV.Remembered(); n != 0 {
+	if n := storetest.KV(w).Remembered(); n != 0 {
 		t.Errorf("%d sessions or routes are remembered", n)
 	}
 }
@@ -328,7 +328,7 @@ func TestAgePassesDuringAnOperation(t *testing.T) {
 	w, c := start(t, nil)
 	x := c.begin(readOnly)
 	w.Advance(time.Second)
-	w.KV.Get(slow{c.Session, func() {
+	storetest.KV(w).Get(slow{c.Session, func() {
 		w.Advance(domain.Ms(w.Limits.KVTxAgeMs))
 		expectMetric(t, w, "fitz_kv_transactions", 1)
 	}}, peer.Call{Type: wire.TypeKVGet}, wire.KVGetRequestView{Tx: x.id, Route: []byte(route)}, nil)
@@ -374,7 +374,7 @@ func TestSessionEndsWhileItsBeginWaits(t *testing.T) {
 	w.Resume()
 	other.begun(next).expectValue("k", "new")
 	other.End()
-	if n := w.KV.Remembered(); n != 0 {
+	if n := storetest.KV(w).Remembered(); n != 0 {
 		t.Errorf("%d sessions or routes are remembered", n)
 	}
 }
@@ -449,7 +449,7 @@ func TestRoutes(t *testing.T) {
 	selector, err := routes.KV.ParseSelector("kv://r/a/*")
 	var got []string
 	if err == nil {
-		err = w.KV.Routes(t.Context(), 1, selector, func(r adminapi.KVRoute) bool {
+		err = storetest.KV(w).Routes(t.Context(), 1, selector, func(r adminapi.KVRoute) bool {
 			got = append(got, fmt.Sprint(r.Route, " ", r.Keys, r.Bytes))
 			return true
 		})

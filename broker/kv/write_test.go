@@ -74,8 +74,8 @@ func (c client) expectWaiting(w *storetest.World, requests ...*storetest.Request
 
 func (c client) expectForgotten(w *storetest.World) {
 	c.Helper()
-	if w.Check(); w.KV.Remembered() != 0 {
-		c.Fatalf("%d sessions and keyspaces are remembered", w.KV.Remembered())
+	if w.Check(); storetest.KV(w).Remembered() != 0 {
+		c.Fatalf("%d sessions and keyspaces are remembered", storetest.KV(w).Remembered())
 	}
 }
 

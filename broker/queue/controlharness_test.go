@@ -91,7 +91,7 @@ func (w world) statesFrom(id uint64, want string) {
 		got = append(got, w.get(id+uint64(i)).State.String())
 	}
 	equal(w.t, strings.Join(got, " "), want)
-	equal(w.t, w.Queue.Verify(), nil)
+	equal(w.t, w.Queue().Verify(), nil)
 }
 
 func (s session) beginWait(id, ms uint64) *request {

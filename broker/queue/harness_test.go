@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -44,6 +45,8 @@ type world struct {
 	t testing.TB
 }
 
+func (w *world) Queue() *queue.Domain { return storetest.Queue(w.World) }
+
 func newWorld(t testing.TB, limits func(*bounds.Limits)) world {
 	return world{storetest.New(t, storetest.Options{Limits: limits}), t}
 }
@@ -74,7 +77,7 @@ func all(uint64) bool { return true }
 
 func (w world) queues(selector string) (queues []adminapi.Queue) {
 	w.t.Helper()
-	equal(w.t, w.Queue.Queues(context.Background(), 1, selectorOf(selector), func(q adminapi.Queue) bool {
+	equal(w.t, w.Queue().Queues(context.Background(), 1, selectorOf(selector), func(q adminapi.Queue) bool {
 		queues = append(queues, q)
 		return true
 	}), nil)
@@ -93,7 +96,7 @@ func (w world) counts(route string, want ...uint64) {
 func (w world) dead() string {
 	w.t.Helper()
 	var letters []string
-	equal(w.t, w.Queue.DeadLetters(context.Background(), 1, selectorOf(every), func(m adminapi.DeadLetter) bool {
+	equal(w.t, w.Queue().DeadLetters(context.Background(), 1, selectorOf(every), func(m adminapi.DeadLetter) bool {
 		letters = append(letters, fmt.Sprintf("%s:%d", must(base64.StdEncoding.DecodeString(m.Body)), m.Attempts))
 		return true
 	}), nil)

@@ -22,7 +22,7 @@ func TestLimitIsReachedWhenSendsAreRejected(t *testing.T) {
 			s.enqueue(mail, "")
 			for full := false; !full; {
 				reached := false
-				w.Queue.Usage(1, func(of string, used, limit int64) { reached = reached || of == name && used >= limit })
+				w.Queue().Usage(1, func(of string, used, limit int64) { reached = reached || of == name && used >= limit })
 				code := s.try(jobs, "", 0)
 				full = code != 0
 				equal(t, reached, code == wire.CodeQueueFull)
@@ -41,7 +41,7 @@ func TestParkedReceivesCountAgainstTheSliceOfAListing(t *testing.T) {
 		s.reserve(every, 1, 30)
 	}
 	var consumers []uint64
-	equal(t, w.Queue.Queues(t.Context(), 1, selectorOf(every), func(q adminapi.Queue) bool {
+	equal(t, w.Queue().Queues(t.Context(), 1, selectorOf(every), func(q adminapi.Queue) bool {
 		if consumers == nil { // only later slices can see this consumer
 			w.session().reserve(every, 1, 30).waits()
 		}

@@ -103,7 +103,7 @@ func TestLifetimesWaitForOlderNodes(t *testing.T) {
 	s := w.session()
 	try := func(known, possible bool, key string, longest uint64, want string) {
 		t.Helper()
-		w.Queue.OlderNodes = func() (bool, bool) { return known, possible }
+		w.Queue().OlderNodes = func() (bool, bool) { return known, possible }
 		var reply wire.QueueKeyLimitsReply
 		equal(t, s.Call(wire.TypeQueueKeyLimits, &wire.QueueKeyLimitsRequest{Route: jobs}, &reply), 0)
 		equal(t, reply, wire.QueueKeyLimitsReply{Window: 30_000, LongestLifetime: longest})

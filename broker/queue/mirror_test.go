@@ -81,8 +81,8 @@ func (c *churn) step() {
 		s.end()
 		c.sessions[i], c.held[i] = session{}, nil
 	case roll < 17:
-		must(c.Queue.Retry(c.t.Context(), s.FamilyNumber, routeOf(jobs), all))
-		must(c.Queue.PurgeAll(c.t.Context(), s.FamilyNumber, routeOf(mail)))
+		must(c.Queue().Retry(c.t.Context(), s.FamilyNumber, routeOf(jobs), all))
+		must(c.Queue().PurgeAll(c.t.Context(), s.FamilyNumber, routeOf(mail)))
 	default:
 		c.Advance(time.Duration(n(6)) * time.Second)
 	}

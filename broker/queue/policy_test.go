@@ -53,7 +53,7 @@ func TestPausedQueueKeepsItsJobsAndOpensForOldConsumers(t *testing.T) {
 	parked.waits()
 	watcher.hears("")
 	equal(t, w.info().Gate, wire.QueueGatePaused)
-	w.Queue.Sample()
+	w.Queue().Sample()
 	equal(t, w.Metric("fitz_queue_oldest_seconds"), 0)
 	s.pause(false)
 	parked.gets("a")
@@ -128,10 +128,10 @@ func TestPolicySetsAttemptsAndBackoff(t *testing.T) {
 func TestDeadLettersAgeFromTheirDeath(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.session()
-	w.Queue.Format = func() uint64 { return 6 } // which stores no time of death
+	w.Queue().Format = func() uint64 { return 6 } // which stores no time of death
 	id := s.send(plain("old")...)
 	s.settle(outcome(s.take(1, "old")[0], reject, "why"))
-	w.Queue.Format = nil
+	w.Queue().Format = nil
 	s.send(expiring("expired", 1), expiring("expired while down", 7200))
 	w.Advance(time.Hour)
 	s.configure(settings{KeepDead: 3 * hourMs, HasKeepDead: true})
@@ -178,7 +178,7 @@ func TestPurgeRemovesJobsAndRecords(t *testing.T) {
 	equal(t, reply.Count, n+3)
 	w.awaited(waiting, "cancelled")
 	w.PowerCut(0)
-	w.Queue.Sample()
+	w.Queue().Sample()
 	equal(t, w.Metric("fitz_queue_records"), 0)
 	equal(t, w.info(), wire.QueueInfoReply{Policy: wire.QueuePolicy{KeepFinished: hourMs}})
 	w.Check()
@@ -186,7 +186,7 @@ func TestPurgeRemovesJobsAndRecords(t *testing.T) {
 
 func TestOldFormatStoresNothingNew(t *testing.T) {
 	w := inMemory(t, nil)
-	w.Queue.Format = func() uint64 { return 6 }
+	w.Queue().Format = func() uint64 { return 6 }
 	s := w.session()
 	equal(t, s.tryConfigure(settings{Paused: true, HasPaused: true}), wire.CodeQueueFull)
 	for _, e := range []entry{ranked("", 1), grouped("a")[0], unique("", "k"), keptFor(0, entry{}), delayedBy(1500, entry{}), {RunAt: 1, HasRunAt: true}} {

@@ -468,9 +468,9 @@ func TestMissingBodyFailsTheRequest(t *testing.T) {
 	key := store.QueueBodies.At(1, "", s.enqueue(jobs, "a"))
 	w.Store.Submit(store.Change{Batch: store.Batch{{Verb: store.Delete, Key: key}}})
 	w.Store.Flush()
-	_, err := w.Queue.Check()
+	_, err := w.Queue().Check()
 	equal(t, fmt.Sprint(err), store.Damage(key).Error())
-	w.Queue.Evict()
+	w.Queue().Evict()
 	equal(t, s.reserve(jobs, 1, 0).Result(nil), wire.CodeStorageCorrupt)
 	equal(t, w.Metric("fitz_storage_corruptions_total"), 1)
 }
@@ -490,7 +490,7 @@ func TestDamagedMessageEndsTheStart(t *testing.T) {
 		w := inMemory(t, nil)
 		w.Store.Submit(store.Change{Batch: store.Batch{op, {Key: store.QueueIDs.Key(1, "", nil), Value: store.AppendNumbers(nil, 9)}}})
 		w.Store.Flush()
-		equal(t, fmt.Sprint(w.Queue.Load()), store.Damage(op.Key).Error())
+		equal(t, fmt.Sprint(w.Queue().Load()), store.Damage(op.Key).Error())
 	}
 }
 

@@ -32,7 +32,7 @@ func TestRecordStaysForItsTime(t *testing.T) {
 		SentAt: sentAt, HasSentAt: true, FinishedAt: sentAt + 1000, HasFinishedAt: true, LastError: "why", Result: []byte("42"),
 	}))
 	var listed []string
-	equal(t, w.Queue.Finished(t.Context(), 1, routeOf(jobs), 0, func(j adminapi.QueueJob) bool {
+	equal(t, w.Queue().Finished(t.Context(), 1, routeOf(jobs), 0, func(j adminapi.QueueJob) bool {
 		listed = append(listed, j.State)
 		return true
 	}), nil)

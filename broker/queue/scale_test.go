@@ -23,7 +23,7 @@ func large(t testing.TB) world {
 
 func (w world) status() adminapi.QueueStatus {
 	var s adminapi.Status
-	w.Queue.Status(&s)
+	w.Queue().Status(&s)
 	return s.Queue
 }
 
@@ -70,7 +70,7 @@ func TestReadAhead(t *testing.T) {
 			s := w.session()
 			body := func(i int) string { return fmt.Sprintf("%0*d", c.bytes, i) }
 			w.many(c.messages, func(i int) *request { return s.offer(numbered(i%c.queues), body(i), 0) })
-			w.Queue.Evict()
+			w.Queue().Evict()
 			reads := w.countReads()
 			for i := range c.messages {
 				s.reserve(numbered(i%c.queues), 1, 0).gets(body(i))
@@ -169,7 +169,7 @@ func TestManyParkedSessions(t *testing.T) {
 	}
 	equal(t, w.status().Parked, uint64(n))
 	equal(t, w.Metric("fitz_queue_examined_total"), float64(n))
-	if looks := w.Queue.LooksAtParked(); looks > uint64(2*n*2*len(selectors)) {
+	if looks := w.Queue().LooksAtParked(); looks > uint64(2*n*2*len(selectors)) {
 		t.Errorf("%d looks at %d requests", looks, 2*n)
 	}
 }
@@ -179,7 +179,7 @@ func (w world) inSlices(count func() uint64, begin func()) {
 	w.t.Helper()
 	before := count()
 	begin()
-	for more := true; more; more = w.Queue.ServeTurn() {
+	for more := true; more; more = w.Queue().ServeTurn() {
 		after := count()
 		if change := max(after, before) - min(after, before); change > 2*bounds.StorageSliceMax {
 			w.t.Fatalf("%d in one turn", change)
@@ -221,7 +221,7 @@ func TestConsumerThatHoldsEverything(t *testing.T) {
 	takeAll()
 	w.inSlices(reserved, s.End)
 	w.counts(jobs, uint64(n+2), 0, 0, 0)
-	equal(t, w.Queue.Clients(), 0)
+	equal(t, w.Queue().Clients(), 0)
 }
 
 // W-96: many queues that become ready at once, each with many watchers, are notified in slices.
@@ -296,7 +296,7 @@ func TestMemoryIsWithinItsCharge(t *testing.T) {
 				s.Send(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: jobs, Settlements: []settlement{after(0, outcome(d, again, text))}})
 			}
 		}
-		w.Queue.Evict()
+		w.Queue().Evict()
 	})
 	within("message with a key", n, 2*bounds.QueueMessageOverhead, func(w world, s session) {
 		w.many(n, func(i int) *request { return s.Send(wire.TypeQueueEnqueueBatch, batchOf(strconv.Itoa(i), 0, entry{})) })

@@ -109,7 +109,7 @@ func TestExpiry(t *testing.T) {
 	w.holds("released dead 0 expired", "backs off dead 1 expired", "lost dead 1 expired", "waits dead 0 expired", "later dead 0 expired")
 	w.Check()
 
-	equal(t, must(w.Queue.Retry(t.Context(), 1, routeOf(jobs), all)).Count, 5)
+	equal(t, must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)).Count, 5)
 	w.PowerCut(time.Hour)
 	w.session().take(9, "released backs off lost waits later")
 }
@@ -190,7 +190,7 @@ func TestStagedJobsAppearWhenPublished(t *testing.T) {
 	job := must(queue.NewJob(routeOf(jobs), withHeaders("a", "due", "noon")))
 	parked := s.request(wire.TypeQueueTake, taking(9, 30))
 	w.Stall()
-	w.Queue.Stage(1, func(staging *queue.Staging) {
+	w.Queue().Stage(1, func(staging *queue.Staging) {
 		var batch store.Batch
 		add := func(route string) string { return fmt.Sprint(staging.Add(&batch, routeOf(route), job)) }
 		equal(t, add(jobs), "true <nil>")

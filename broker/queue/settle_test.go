@@ -93,7 +93,7 @@ func TestOutcomeIsSeenAfterItsFsync(t *testing.T) {
 	w.holds("retried ready 1 why", "purged reserved 0")
 	w.Check()
 
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.PurgeAll(context.Background(), 1, routeOf(jobs)) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().PurgeAll(context.Background(), 1, routeOf(jobs)) })
 	s.beginKeep(taken[2], 10)
 	s.beginSettle(outcome(taken[2], reject, "why"))
 	equal(t, resume(), 2)
@@ -108,7 +108,7 @@ func TestLateSuccessOvertakesARequeue(t *testing.T) {
 	s.send(plain("a")...)
 	d := s.take(1, "a")[0]
 	s.settle(outcome(d, reject, "why"))
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.Retry(context.Background(), 1, routeOf(jobs), all) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue().Retry(context.Background(), 1, routeOf(jobs), all) })
 	parked := s.request(wire.TypeQueueTake, taking(1, 30))
 	s.beginSettle(outcome(d, complete, ""))
 	resume()
@@ -232,7 +232,7 @@ func TestKeepIsAnsweredAfterItsFsync(t *testing.T) {
 	first, second := s.beginKeep(d, 10), w.session().beginKeep(d, 5)
 	equal(t, first.Answered() || second.Answered(), false)
 	w.Resume()
-	w.Queue.Drain()
+	w.Queue().Drain()
 	granted := s.keep(d, 10)
 	equal(t, granted, 10*time.Second+time.Duration(w.Limits.DrainGraceMs)*time.Millisecond)
 	w.PowerCut(0)
@@ -331,7 +331,7 @@ func TestDeadLettersAreLoggedAndCounted(t *testing.T) {
 	var log bytes.Buffer
 	w := world{storetest.New(t, storetest.Options{Memory: true, Log: slog.New(slog.NewTextHandler(&log, nil))}), t}
 	s := w.session()
-	for _, end := range []func(){func() { w.Advance(time.Second) }, w.Queue.FlushLog} {
+	for _, end := range []func(){func() { w.Advance(time.Second) }, w.Queue().FlushLog} {
 		log.Reset()
 		for range n {
 			s.send(withHeaders("a", "k", "v"))
@@ -347,7 +347,7 @@ func TestDeadLettersAreLoggedAndCounted(t *testing.T) {
 	equal(t, w.Metric("fitz_queue_dead_letters_total"), 2*n)
 	equal(t, w.Metric("fitz_queue_settled_total"), 2*n)
 	var letter adminapi.DeadLetter
-	equal(t, w.Queue.DeadLetters(t.Context(), 1, selectorOf(jobs), func(m adminapi.DeadLetter) bool {
+	equal(t, w.Queue().DeadLetters(t.Context(), 1, selectorOf(jobs), func(m adminapi.DeadLetter) bool {
 		letter = m
 		return false
 	}), nil)
@@ -369,7 +369,7 @@ func TestCheckFindsCorruptJobs(t *testing.T) {
 		w.Check()
 		w.Store.Submit(store.Change{Batch: store.Batch{op}})
 		w.Store.Flush()
-		_, err := w.Queue.Check()
+		_, err := w.Queue().Check()
 		equal(t, fmt.Sprint(err), store.Damage(op.Key).Error())
 	}
 }

@@ -56,7 +56,7 @@ func (w strandedWorld) after(seconds int, report string, lines int) {
 	for range seconds {
 		w.Advance(time.Second)
 	}
-	equal(w.t, fmt.Sprint(w.Queue.StrandedQueues()), report)
+	equal(w.t, fmt.Sprint(w.Queue().StrandedQueues()), report)
 	equal(w.t, strings.Count(w.log.String(), "no connected consumer can take these jobs"), lines)
 }
 

@@ -34,7 +34,7 @@ func TestThirdUnconfirmedRetryMakesADeadLetter(t *testing.T) {
 	s := w.session()
 	s.send(limited("a", 100))
 	for round := range 2 {
-		requeued := must(w.Queue.Retry(t.Context(), 1, routeOf(jobs), all)) // which resets the count
+		requeued := must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all)) // which resets the count
 		w.Settle()
 		equal(t, int(requeued.Count), round)
 		s.unconfirmed(s.take(1, "a")[0], release)
@@ -120,7 +120,7 @@ func TestWorkersAreGrantedTheReservationThatTheyAskFor(t *testing.T) {
 	s.send(plain("older", "long", "capped")...)
 	equal(t, older.keep(older.take(1, "older")[0], 600), 30*time.Second)
 	equal(t, s.keep(s.take(1, "long")[0], 600), 10*time.Minute)
-	w.Queue.ResumeLimitsAll = true
+	w.Queue().ResumeLimitsAll = true
 	equal(t, s.keep(s.take(1, "capped")[0], 600), 30*time.Second)
 	w.PowerCut(0)
 	w.Advance(10*time.Minute - 1)
@@ -155,7 +155,7 @@ func TestShutdownDoesNotUseTheLastAttempt(t *testing.T) {
 	s := w.session()
 	s.send(limited("once", 1))
 	s.take(1, "once")
-	w.Queue.Drain()
+	w.Queue().Drain()
 	s.end()
 	w.holds("once ready 0")
 }
@@ -171,7 +171,7 @@ func TestQueueIsFailingUntilAJobSucceedsOrTheFailedJobsAreGone(t *testing.T) {
 			d := s.take(2, "a#6 sound")[1]
 			s.Call(wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: jobs, MessageID: d.MessageID, Token: d.Token}, nil)
 		},
-		"purge": func(w world, _ session) { must(w.Queue.PurgeAll(w.t.Context(), 1, routeOf(jobs))) },
+		"purge": func(w world, _ session) { must(w.Queue().PurgeAll(w.t.Context(), 1, routeOf(jobs))) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := inMemory(t, nil)
@@ -182,17 +182,17 @@ func TestQueueIsFailingUntilAJobSucceedsOrTheFailedJobsAreGone(t *testing.T) {
 				s.settle(after(0, outcome(s.take(1, want)[0], snooze, "")))
 				s.settle(after(0, outcome(s.take(1, want)[0], again, "why")))
 			}
-			equal(t, len(w.Queue.FailingQueues()), 0)
+			equal(t, len(w.Queue().FailingQueues()), 0)
 			s.take(1, "a#5")
 			w.Advance(10 * time.Second)
 			cancel := &wire.QueueRemoveRequest{Route: jobs, MessageID: s.send(plain("cancelled")...)}
 			equal(t, s.Call(wire.TypeQueueRemove, cancel, nil), 0) // which is no success
-			equal(t, fmt.Sprint(w.Queue.FailingQueues()), "[{1 1 "+jobs+" 5}]")
+			equal(t, fmt.Sprint(w.Queue().FailingQueues()), "[{1 1 "+jobs+" 5}]")
 			equal(t, w.queues(jobs)[0].Failing, true)
 			equal(t, w.Metric("fitz_queue_failing"), 1)
 			repair(w, s)
 			w.Settle()
-			equal(t, len(w.Queue.FailingQueues()), 0)
+			equal(t, len(w.Queue().FailingQueues()), 0)
 			equal(t, w.Metric("fitz_queue_failing"), 0)
 		})
 	}
@@ -208,7 +208,7 @@ func TestFullQueueNamesItsDeadLetters(t *testing.T) {
 		w.Advance(time.Second)
 		equal(t, w.Limits.Set(limit, 3), nil)
 		var err error
-		w.Queue.Stage(1, func(staging *queue.Staging) {
+		w.Queue().Stage(1, func(staging *queue.Staging) {
 			_, err = staging.Add(new(store.Batch), routeOf(jobs), must(queue.NewJob(routeOf(jobs), entry{})))
 		})
 		equal(t, fmt.Sprint(err),

@@ -10,6 +10,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/schedule"
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -65,6 +67,10 @@ type world struct {
 	t   testing.TB
 	log *strings.Builder // read it only when the world has settled
 }
+
+func (w *world) Queue() *queue.Domain { return storetest.Queue(w.World) }
+
+func (w *world) Schedule() *schedule.Domain { return storetest.Schedule(w.World) }
 
 func start(t testing.TB, o storetest.Options) world {
 	log := &strings.Builder{}

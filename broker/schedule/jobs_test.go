@@ -352,7 +352,7 @@ func TestDamagedTargetEndsTheStart(t *testing.T) {
 		key := store.ScheduleTargets.Key(1, "r/a/b/"+c.name, nil)
 		w.Store.Submit(store.Change{Batch: store.Batch{{Key: key, Value: c.value}}})
 		w.Store.Flush()
-		equal(t, fmt.Sprint(w.Schedule.Load()), store.Damage(key).Error())
+		equal(t, fmt.Sprint(w.Schedule().Load()), store.Damage(key).Error())
 	}
 }
 

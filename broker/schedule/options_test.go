@@ -54,7 +54,7 @@ func TestMistakesOfJobOptions(t *testing.T) {
 	for _, o := range []*options{live, keyless} {
 		equal(t, w.session().Call(wire.TypeScheduleDefine, o, nil), wire.CodeScheduleInvalidTarget)
 	}
-	w.Queue.Format = func() uint64 { return 6 }
+	w.Queue().Format = func() uint64 { return 6 }
 	equal(t, w.session().Call(wire.TypeScheduleDefine, uniquely("a", false), nil), wire.CodeScheduleBackendError)
 	equal(t, len(w.described()), 0)
 }

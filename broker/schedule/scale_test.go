@@ -122,7 +122,7 @@ func TestTurnsOfARoundAreBounded(t *testing.T) {
 		w.Unstall()
 		w.Store.Flush()
 		offered := []float64{0}
-		for total := 0.0; w.Schedule.ServeTurn(); {
+		for total := 0.0; w.Schedule().ServeTurn(); {
 			before := total
 			total = w.Metric("fitz_schedule_notify_dropped_total")
 			offered = append(offered, total-before)

@@ -187,7 +187,7 @@ func TestDamagedDefinitionEndsTheStart(t *testing.T) {
 		w := inMemory(t, nil)
 		w.Store.Submit(store.Change{Batch: store.Batch{op}})
 		w.Store.Flush()
-		equal(t, fmt.Sprint(w.Schedule.Load()), store.Damage(op.Key).Error())
+		equal(t, fmt.Sprint(w.Schedule().Load()), store.Damage(op.Key).Error())
 	}
 }
 
@@ -495,7 +495,7 @@ func TestAdminListsNextAndLast(t *testing.T) {
 	w.step(-time.Hour)
 	selector, _ := route.Schedule.ParseSelector("schedule://r/**")
 	var got []adminapi.Schedule
-	equal(t, w.Schedule.Schedules(t.Context(), 1, selector, func(item adminapi.Schedule) bool {
+	equal(t, w.Schedule().Schedules(t.Context(), 1, selector, func(item adminapi.Schedule) bool {
 		got = append(got, item)
 		return true
 	}), nil)

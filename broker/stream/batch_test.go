@@ -163,7 +163,7 @@ func TestLongQueueOfWritersFollowsARollback(t *testing.T) {
 
 // share returns the checked share of a commit with one record for each part, and holds its lock.
 func (w *world) share(parts ...batch) (*stream.Share, *domain.Rejection) {
-	s := w.Stream.NewShare(1)
+	s := w.Stream().NewShare(1)
 	for i, b := range parts {
 		r, _ := route.Stream.ParseRoute(b.Route)
 		part := wire.CommitPartAppend{Body: b.Records[0].Body, ExpectedOffset: b.ExpectedOffset, HasExpectedOffset: b.HasExpectedOffset}

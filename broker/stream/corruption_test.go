@@ -40,7 +40,7 @@ func TestRetentionStopsAtCorruption(t *testing.T) {
 	equal(t, "attempts", w.Metric("fitz_storage_corruptions_total"), 1)
 
 	w.write("r/a/y", "e")
-	changed, err := w.Stream.Drop(t.Context(), 1, w.selector("**"), 100, time.Time{}, false)
+	changed, err := w.Stream().Drop(t.Context(), 1, w.selector("**"), 100, time.Time{}, false)
 	equal(t, "the drop fails", store.IsCorruption(err), true)
 	equal(t, "dropped", changed.Count, 1)
 }

@@ -107,7 +107,7 @@ func TestLookupOfATombstoneIsOvertaken(t *testing.T) {
 		w.put(to(log, "a"))
 		w.must(w.delete(log))
 		w.Advance(time.Second)
-		s := w.Stream.NewShare(1)
+		s := w.Stream().NewShare(1)
 		r, _ := w.selector(log).Point()
 		s.Add(0, r, wire.CommitPartAppend{ExpectedOffset: 2, HasExpectedOffset: true}, store.Files{})
 		s.Prepare()

@@ -35,6 +35,8 @@ type world struct {
 	client
 }
 
+func (w *world) Stream() *stream.Domain { return storetest.Stream(w.World) }
+
 // client is a session with the operations of the domain.
 type client struct {
 	*storetest.Session
@@ -375,7 +377,7 @@ func (w *world) selector(text string) pattern.Selector {
 // list returns what an operator sees of a family, by path.
 func (w *world) list(family uint32) map[string]adminapi.Stream {
 	all := map[string]adminapi.Stream{}
-	err := w.Stream.Streams(context.Background(), family, w.selector("**"), func(s adminapi.Stream) bool {
+	err := w.Stream().Streams(context.Background(), family, w.selector("**"), func(s adminapi.Stream) bool {
 		all[strings.TrimPrefix(s.Route, scheme)] = s
 		return true
 	})
@@ -389,7 +391,7 @@ func (w *world) first(path string) uint64 { return w.list(1)[path].First }
 const everything = math.MaxUint64
 
 func (w *world) drop(selector string, before uint64) adminapi.Changed {
-	changed, err := w.Stream.Drop(context.Background(), 1, w.selector(selector), before, time.Time{}, false)
+	changed, err := w.Stream().Drop(context.Background(), 1, w.selector(selector), before, time.Time{}, false)
 	equal(w.t, "drop", err, nil)
 	return changed
 }

@@ -162,7 +162,7 @@ func TestHeadersCountForRetentionAndAreListed(t *testing.T) {
 	equal(t, "first", w.first(log), 2)
 	r, _ := w.selector(log).Point()
 	var headers []adminapi.MessageHeader
-	equal(t, "listing", w.Stream.Records(context.Background(), 1, r, everything, 10, func(item adminapi.StreamRecord) bool {
+	equal(t, "listing", w.Stream().Records(context.Background(), 1, r, everything, 10, func(item adminapi.StreamRecord) bool {
 		headers = append(headers, item.Headers...)
 		return true
 	}), nil)
@@ -173,7 +173,7 @@ func TestHeadersCountForRetentionAndAreListed(t *testing.T) {
 func TestOldFormatStoresNoHeadersOrSettings(t *testing.T) {
 	for name, add := range everyWay {
 		w := newWorld(t, nil)
-		w.Stream.Format = func() uint64 { return store.FirstFormatWithStreamControl - 1 }
+		w.Stream().Format = func() uint64 { return store.FirstFormatWithStreamControl - 1 }
 		equal(t, name, add(w.client, headed("t", "a", "k=v")), wire.CodeStreamBusy)
 		equal(t, "retention", w.tryLimit(log, age(1)), wire.CodeStreamBusy)
 		w.must(add(w.client, headed("t", "b")))
@@ -199,7 +199,7 @@ func TestMalformedHeadersAreCorruption(t *testing.T) {
 		w.Store.Submit(store.Change{Batch: store.Batch{{Verb: store.Set, Key: key, Value: change(value)}}})
 		equal(t, "flush", w.Store.Flush(), nil)
 		equal(t, name, w.typed().tryFetch(after(log, 1)), wire.CodeStorageCorrupt)
-		_, err := w.Stream.Check()
+		_, err := w.Stream().Check()
 		equal(t, name+": check", store.IsCorruption(err), true)
 		equal(t, name+": reported", strings.Contains(fmt.Sprint(w.Repair(nil)), "offset 1 is malformed"), true)
 		w.Check()

@@ -77,7 +77,7 @@ func (l *ledger) remove(path string) {
 	if l.IntN(2) == 0 {
 		l.sendDelete(path)
 	} else {
-		_, err := l.Stream.Drop(context.Background(), 1, l.selector(path), everything, time.Time{}, false)
+		_, err := l.Stream().Drop(context.Background(), 1, l.selector(path), everything, time.Time{}, false)
 		equal(l.t, "drop", err, nil)
 	}
 	if l.Settle(); !l.Dark() {

@@ -360,7 +360,7 @@ func (m *model) inspect(n name) {
 
 func (m *model) drop() {
 	family, selector, before := m.anyName().family, m.anySelector(), m.Uint64N(12)<<m.IntN(3)
-	_, err := m.Stream.Drop(context.Background(), family, m.selector(selector), before, time.Time{}, false)
+	_, err := m.Stream().Drop(context.Background(), family, m.selector(selector), before, time.Time{}, false)
 	equal(m.t, "drop", err, nil)
 	flushed := !m.Dark()
 	for n, f := range m.fronts {

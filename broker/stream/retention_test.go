@@ -308,7 +308,7 @@ func TestDrop(t *testing.T) {
 	w.Advance(time.Second)
 	w.must(w.begin("r/a/y").add("not flushed").commit(false))
 	drop := func(ctx context.Context, family uint32, before uint64, at time.Time, dry bool) string {
-		changed, err := w.Stream.Drop(ctx, family, w.selector("r/**"), before, at, dry)
+		changed, err := w.Stream().Drop(ctx, family, w.selector("r/**"), before, at, dry)
 		return fmt.Sprintf("{%d %d} %v", changed.Count, changed.Bytes, err)
 	}
 	ended, cancel := context.WithCancel(t.Context())

@@ -50,7 +50,7 @@ func (c client) limit(path string, options ...limitOption) string {
 // settings returns what an operator sees of the settings.
 func (w *world) settings() string {
 	var texts []string
-	equal(w.t, "listing", w.Stream.Settings(context.Background(), 1, w.selector("**"), func(s adminapi.RetentionSetting) bool {
+	equal(w.t, "listing", w.Stream().Settings(context.Background(), 1, w.selector("**"), func(s adminapi.RetentionSetting) bool {
 		texts = append(texts, fmt.Sprint(strings.TrimPrefix(s.Route, scheme), "=", s.MaxAgeSeconds, "/", s.MaxBytes))
 		return true
 	}), nil)
@@ -202,7 +202,7 @@ func TestOwnRetentionIsLimitedAndAWayOutOfAFullDisk(t *testing.T) {
 func TestOwnRetentionWaitsWhileRetentionIsPaused(t *testing.T) {
 	w := newWorld(t, nil)
 	paused := true
-	w.Stream.RetentionPaused = func() bool { return paused }
+	w.Stream().RetentionPaused = func() bool { return paused }
 	w.write(log, "a", "b")
 	w.limit(log, size(1))
 	w.Advance(5 * time.Second)

@@ -156,8 +156,8 @@ func (s *Session) CatchUp() {
 // End ends the session.
 func (s *Session) End() {
 	s.Close(wire.CloseGoingAway)
-	s.world.Attachment.CloseSession(s)
-	for _, d := range s.world.domains() {
+	Attachment(s.world).CloseSession(s)
+	for _, d := range s.world.domains {
 		d.(served).CloseSession(s)
 	}
 }

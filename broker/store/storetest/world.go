@@ -57,15 +57,9 @@ type Options struct {
 
 // World is one broker lifetime after another. Restart and PowerCut replace its fields.
 type World struct {
-	Limits     bounds.Limits
-	Clock      *clock.Manual
-	Store      *store.Store
-	KV         *kv.Domain
-	Queue      *queue.Domain
-	Stream     *stream.Domain
-	Schedule   *schedule.Domain
-	Consumer   *consumer.Domain
-	Attachment *attachment.Domain
+	Limits bounds.Limits
+	Clock  *clock.Manual
+	Store  *store.Store
 
 	tb       testing.TB
 	options  Options
@@ -73,9 +67,12 @@ type World struct {
 	registry *prometheus.Registry
 	table    *dispatch.Table
 	gate     *gate
-	commit   *commit.Domain // without leases, so it takes no fence
 	power    *power
 	sessions atomic.Uint64
+
+	domains     []store.Loader
+	attachments any
+	commit      interface{ ServeTurn() bool } // without leases, so it takes no fence
 }
 
 // New starts a world, which ends with the test or with Close.
@@ -122,27 +119,25 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	w.Store.Divide(max(w.options.Families, 1), w.options.Quotas)
 	w.Store.Log = cmp.Or(w.options.Log, w.Store.Log)
 	env := domain.NewEnv(&w.Limits, w.Clock, w.Store, w.Store.Log)
-	w.Attachment = attachment.New(env, metrics.NewAttachment(w.registry))
+	attachments := attachment.New(env, metrics.NewAttachment(w.registry))
 	drawn := w.random.Uint32()
-	w.KV = kv.New(env, metrics.NewKV(w.registry), [32]byte{byte(drawn), byte(drawn >> 8), byte(drawn >> 16), byte(drawn >> 24)})
-	w.Queue = queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(drawn)})
+	keys := kv.New(env, metrics.NewKV(w.registry), [32]byte{byte(drawn), byte(drawn >> 8), byte(drawn >> 16), byte(drawn >> 24)})
+	queues := queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(drawn)})
 	streamMetrics := metrics.NewStream(w.registry)
-	w.Stream = stream.New(env, streamMetrics, w.options.Retention, "auto")
-	w.Stream.Lend = w.Attachment.Lend
-	w.Schedule = schedule.New(env, metrics.NewSchedule(w.registry), w.Queue)
-	w.Consumer = consumer.New(env, streamMetrics, w.Stream, w.Queue)
-	w.commit = commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: w.KV, Stream: w.Stream, Queue: w.Queue})
+	streams := stream.New(env, streamMetrics, w.options.Retention, "auto")
+	streams.Lend = attachments.Lend
+	schedules := schedule.New(env, metrics.NewSchedule(w.registry), queues)
+	consumers := consumer.New(env, streamMetrics, streams, queues)
+	commits := commit.New(env, metrics.NewCommit(w.registry), commit.Domains{KV: keys, Stream: streams, Queue: queues})
 	w.table = dispatch.New(w.Limits, dispatch.Handlers{
-		KV: w.KV, Queue: w.Queue, Stream: w.Consumer.Handler(), Schedule: w.Schedule, Commit: w.commit,
-		Attachment: w.Attachment,
+		KV: keys, Queue: queues, Stream: consumers.Handler(), Schedule: schedules, Commit: commits,
+		Attachment: attachments,
 	})
-	if err := w.Store.Open(w.gate, w.domains()...); err != nil {
+	w.domains = []store.Loader{keys, streams, schedules, queues, consumers}
+	w.attachments, w.commit = attachments, commits
+	if err := w.Store.Open(w.gate, w.domains...); err != nil {
 		w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 	}
-}
-
-func (w *World) domains() []store.Loader {
-	return []store.Loader{w.KV, w.Stream, w.Schedule, w.Queue, w.Consumer}
 }
 
 type served interface {
@@ -154,7 +149,7 @@ type served interface {
 func (w *World) Close() {
 	if w.Store != nil {
 		w.gate.stall(false)
-		w.Attachment.Close()
+		Attachment(w).Close()
 		w.Store.Close()
 		w.Store = nil
 	}
@@ -254,10 +249,10 @@ func (w *World) Leave(free uint64) { w.gate.used.Store(diskBytes - free) }
 // Settle returns when nothing is left to do at the present time, but for a write that is stalled.
 func (w *World) Settle() {
 	for {
-		_, filesIdle := w.Attachment.Idle() // first, because the sweep submits changes
+		_, filesIdle := Attachment(w).Idle() // first, because the sweep submits changes
 		before, idle := w.Store.Idle()
 		quiet := idle && filesIdle || w.gate.holds()
-		for _, d := range w.domains() {
+		for _, d := range w.domains {
 			for d.(served).ServeTurn() {
 				quiet = false
 			}
@@ -290,7 +285,7 @@ func (w *World) Check() {
 	w.Settle()
 	w.Store.Flush()
 	w.Settle()
-	for _, d := range w.domains() {
+	for _, d := range w.domains {
 		if _, err := d.(served).Check(); err != nil {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
@@ -304,8 +299,8 @@ func (w *World) Check() {
 func (w *World) Metric(name string) (sum float64) {
 	w.tb.Helper()
 	w.Store.Sample()
-	w.Attachment.Sample()
-	for _, d := range w.domains() {
+	Attachment(w).Sample()
+	for _, d := range w.domains {
 		d.(served).Sample()
 	}
 	families, err := w.registry.Gather()
