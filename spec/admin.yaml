@@ -411,7 +411,7 @@ paths:
     doc: "Loads a frozen family and admits its clients again."
     parameters:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: empty, type: string, example: "true", doc: "true thaws the family even if it has no data."}
+      - {name: empty, type: string, example: "true", doc: "true thaws a family that has no data and no completed import. After a failed import, that loses its ids, fencing tokens and revocations."}
     answers:
       - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
@@ -823,6 +823,7 @@ types:
       - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
       - {name: frozen, type: bool, optional: true, doc: "An operator has frozen it, so its clients are turned away."}
       - {name: empty, type: bool, optional: true, doc: "It is frozen and has no data."}
+      - {name: imported_empty, type: bool, optional: true, doc: "Only in the answer to an import: the input had no stored rows of the family, so only counters and revocations were carried over."}
       - {name: importing, type: bool, optional: true, doc: "An import is running or being removed, so its clients are turned away."}
       - {name: data_id, type: u64, optional: true, doc: "The identity of its data, if an import or a drop has made that differ from the store's."}
   bound_use:
@@ -1142,6 +1143,12 @@ types:
       - {name: nodes, type: list<cluster_node>, doc: "Members and configured nodes, by name."}
       - {name: differences, type: list<cluster_difference>, doc: "The clocks and settings in which reachable nodes differ from the others, by node."}
       - {name: retention_paused, type: bool, doc: "Whether stream retention is paused, because no majority has the leader's rules."}
+      - {name: refusals, type: list<cluster_refusal>, optional: true, doc: "The nodes that are kept out of the cluster, or that reject this node, by name."}
+  cluster_refusal:
+    doc: "Why a node is not a member. A rejected connection is listed until one succeeds, or for 10 minutes unless the node is configured and missing."
+    fields:
+      - {name: node, type: string, doc: "Name of that node; empty if its TLS failed before it gave one."}
+      - {name: message, type: string, doc: A human-readable description with the reason.}
   cluster_difference:
     doc: A setting or a wall clock in which one node differs from the others.
     fields:

@@ -2,8 +2,9 @@ import { AuthError, type Client, type ConnState, connect, type Dial } from 'sdk/
 import { openWebSocket, type Socket } from 'sdk/core/websocket.js';
 import { find, pause, setChip, setText } from './dom.js';
 import { explain } from './format.js';
-import { type Answers, pageAccessPath, pageSessionPath } from './gen/admin.js';
+import { type Answers, pageAccessPath, pageSessionPath, sessionHoldingsPath } from './gen/admin.js';
 import { operates, showRole } from './role.js';
+import { notingSessionId } from './session_id.js';
 
 /** The admin token opens the admin listener, that of a client a session with its family and permissions. */
 type TokenKind = 'admin' | 'client';
@@ -23,6 +24,7 @@ const questions: Record<Question, readonly [title: string, why: string]> = {
 /** Time between two attempts before the first session. From then on the SDK connects again by itself. */
 const retryMs = 2000;
 const requestTimeoutMs = 10_000;
+const sessionPollMs = 50;
 
 /** The most rows that a view loads. */
 export const rowsMax = 10_000;
@@ -61,6 +63,8 @@ export class Connection {
   #asking: Question | undefined;
   #access: Answers['page_access'] | undefined;
   #optional = false; // the broker shows most things without the admin token
+  #sessionId = ''; // of the latest session
+  #family: number | undefined; // of the client token
   #life = new AbortController();
 
   constructor(changed: Changed) {
@@ -97,6 +101,26 @@ export class Connection {
     return access;
   }
 
+  /**
+   * Returns the family of the admin token, or else of the client token, or else of anonymous clients. The broker gives
+   * no session to two tokens that disagree. Only it knows a client token's family, so the session is looked up.
+   */
+  async family(signal: AbortSignal): Promise<number> {
+    const { auth, family, anonymous_family } = await this.access(signal);
+    if (family !== undefined || auth !== 'token' || this.#tokens.client === '') return family ?? anonymous_family;
+    if (this.#family !== undefined) return this.#family;
+    for (let waited = 0; this.client === undefined; waited += sessionPollMs) {
+      if (this.#blocked || waited >= requestTimeoutMs) {
+        throw new Error('the client token has no session, so its family is unknown; choose a family');
+      }
+      await pause(sessionPollMs, signal);
+    }
+    const query = { id: this.#sessionId };
+    const { session } = await this.get<Answers['session_holdings']>(sessionHoldingsPath, query, signal);
+    if (query.id === this.#sessionId && this.client !== undefined) this.#family = session.family;
+    return session.family;
+  }
+
   /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
   async lock(signal: AbortSignal): Promise<'open' | 'role' | 'locked' | 'none'> {
     const access = await this.access(signal);
@@ -115,7 +139,7 @@ export class Connection {
     this.#life.abort();
     this.#life = new AbortController();
     void this.client?.close();
-    this.client = this.#access = undefined;
+    this.client = this.#access = this.#family = undefined;
     this.#showLock();
     this.#show('connecting', undefined);
     this.#changed('token');
@@ -226,7 +250,10 @@ export class Connection {
   readonly #dial: Dial = ({ url }, receiver, options) => {
     const encoded = btoa(this.#tokens.admin).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
     const socket = new WebSocket(url, encoded ? ['bearer', encoded] : []);
-    return openWebSocket(socket as unknown as Socket, receiver, options);
+    const noting = notingSessionId(receiver, (id) => {
+      this.#sessionId = id;
+    });
+    return openWebSocket(socket as unknown as Socket, noting, options);
   };
 
   #show(state: ConnState, reason: unknown): void {

@@ -70,11 +70,9 @@ export abstract class View {
     this.#link();
   }
 
-  /** Returns the family that the settings name, or else that of the admin token or of anonymous clients. */
+  /** Returns the family that the settings name, or else that of the tokens. */
   protected async family(signal: AbortSignal): Promise<string> {
-    if (this.get('family')) return this.get('family');
-    const { family, anonymous_family } = await this.connection.access(signal);
-    return String(family ?? anonymous_family);
+    return this.get('family') || String(await this.connection.family(signal));
   }
 
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */

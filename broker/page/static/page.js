@@ -1492,7 +1492,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0x0e54ae3c99bc1b2dn;
+var specFingerprint = 0x8f4206578b2a5026n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -6641,6 +6641,28 @@ function showRole(access) {
   setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
 }
 
+// src/session_id.ts
+function notingSessionId(receiver, note) {
+  let greeted = false;
+  return {
+    received(message2) {
+      if (!greeted) note(sessionIdIn(message2));
+      greeted = true;
+      receiver.received(message2);
+    },
+    closed: (cause) => receiver.closed(cause)
+  };
+}
+function sessionIdIn(message2) {
+  try {
+    const [first] = splitRecords(message2, recordsPerFrameMax);
+    if (first?.type !== serverHello.type) return "";
+    return serverHello.decode(first.value).lifecycle?.sessionIncarnation.toString(16).padStart(16, "0") ?? "";
+  } catch {
+    return "";
+  }
+}
+
 // src/connection.ts
 var questions = {
   admin: ["Admin token", "This admin listener asks for its token before it shows anything."],
@@ -6652,6 +6674,7 @@ var questions = {
 };
 var retryMs = 2e3;
 var requestTimeoutMs2 = 1e4;
+var sessionPollMs = 50;
 var rowsMax = 1e4;
 var AdminError = class extends Error {
   code;
@@ -6676,6 +6699,10 @@ var Connection = class {
   #access;
   #optional = false;
   // the broker shows most things without the admin token
+  #sessionId = "";
+  // of the latest session
+  #family;
+  // of the client token
   #life = new AbortController();
   constructor(changed2) {
     this.#changed = changed2;
@@ -6707,6 +6734,25 @@ var Connection = class {
     this.#changed("access", access);
     return access;
   }
+  /**
+   * Returns the family of the admin token, or else of the client token, or else of anonymous clients. The broker gives
+   * no session to two tokens that disagree. Only it knows a client token's family, so the session is looked up.
+   */
+  async family(signal) {
+    const { auth, family, anonymous_family } = await this.access(signal);
+    if (family !== void 0 || auth !== "token" || this.#tokens.client === "") return family ?? anonymous_family;
+    if (this.#family !== void 0) return this.#family;
+    for (let waited = 0; this.client === void 0; waited += sessionPollMs) {
+      if (this.#blocked || waited >= requestTimeoutMs2) {
+        throw new Error("the client token has no session, so its family is unknown; choose a family");
+      }
+      await pause(sessionPollMs, signal);
+    }
+    const query = { id: this.#sessionId };
+    const { session } = await this.get(sessionHoldingsPath, query, signal);
+    if (query.id === this.#sessionId && this.client !== void 0) this.#family = session.family;
+    return session.family;
+  }
   /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
   async lock(signal) {
     const access = await this.access(signal);
@@ -6723,7 +6769,7 @@ var Connection = class {
     this.#life.abort();
     this.#life = new AbortController();
     void this.client?.close();
-    this.client = this.#access = void 0;
+    this.client = this.#access = this.#family = void 0;
     this.#showLock();
     this.#show("connecting", void 0);
     this.#changed("token");
@@ -6816,7 +6862,10 @@ var Connection = class {
   #dial = ({ url }, receiver, options) => {
     const encoded = btoa(this.#tokens.admin).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
     const socket = new WebSocket(url, encoded ? ["bearer", encoded] : []);
-    return openWebSocket(socket, receiver, options);
+    const noting = notingSessionId(receiver, (id) => {
+      this.#sessionId = id;
+    });
+    return openWebSocket(socket, noting, options);
   };
   #show(state, reason) {
     if (state === "ready" && this.#blocked) this.#stopAsking();
@@ -6970,11 +7019,9 @@ var View = class {
     else this.#settings.set(name, value);
     this.#link();
   }
-  /** Returns the family that the settings name, or else that of the admin token or of anonymous clients. */
+  /** Returns the family that the settings name, or else that of the tokens. */
   async family(signal) {
-    if (this.get("family")) return this.get("family");
-    const { family, anonymous_family } = await this.connection.access(signal);
-    return String(family ?? anonymous_family);
+    return this.get("family") || String(await this.connection.family(signal));
   }
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */
   async poll(signal, everyMs, look) {
@@ -8782,7 +8829,7 @@ var JobsView = class extends ContentView {
       if (!await confirm2(question)) return;
       const changed2 = await this.connection.change(path, { ...query, family, route });
       if (path !== queueConfigurePath && changed2.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(report(change, changed2));
+      toast(`Family ${printable2(family)}: ${report(change, changed2)}`);
     } catch (error) {
       toast(`${verb} ${what} failed: ${explain(error)}.`, true);
     }

@@ -213,6 +213,10 @@ test('the form asks for both tokens, which stay in memory', async (t) => {
   await page.getByRole('textbox', { name: 'Selector' }).fill('lease://acme/**');
   await eventually(routes(page), ['lease://acme/a/ops']);
 
+  // The views of the admin interface follow the client token's family.
+  await page.getByRole('tab', { name: 'Queues' }).click();
+  await eventually(() => page.locator('#queues [name=family]').getAttribute('placeholder'), '2');
+
   const kept = JSON.stringify([
     await page.context().storageState({ indexedDB: true }),
     await page.content(),

@@ -146,6 +146,9 @@ type Tenant struct {
 	Frozen bool `json:"frozen,omitempty"`
 	// It is frozen and has no data.
 	Empty bool `json:"empty,omitempty"`
+	// Only in the answer to an import: the input had no stored rows of the family, so only counters and revocations were
+	// carried over.
+	ImportedEmpty bool `json:"imported_empty,omitempty"`
 	// An import is running or being removed, so its clients are turned away.
 	Importing bool `json:"importing,omitempty"`
 	// The identity of its data, if an import or a drop has made that differ from the store's.
@@ -748,6 +751,8 @@ type Cluster struct {
 	Differences []ClusterDifference `json:"differences"`
 	// Whether stream retention is paused, because no majority has the leader's rules.
 	RetentionPaused bool `json:"retention_paused"`
+	// The nodes that are kept out of the cluster, or that reject this node, by name.
+	Refusals []ClusterRefusal `json:"refusals,omitempty"`
 }
 
 // Values of state of cluster.
@@ -759,6 +764,15 @@ const (
 	ClusterStateLeader     = "leader"
 	ClusterStateDraining   = "draining"
 )
+
+// ClusterRefusal is an object: why a node is not a member. A rejected connection is listed until one succeeds, or for
+// 10 minutes unless the node is configured and missing.
+type ClusterRefusal struct {
+	// Name of that node; empty if its TLS failed before it gave one.
+	Node string `json:"node"`
+	// A human-readable description with the reason.
+	Message string `json:"message"`
+}
 
 // ClusterDifference is an object: a setting or a wall clock in which one node differs from the others.
 type ClusterDifference struct {

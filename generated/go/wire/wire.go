@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x0e54ae3c99bc1b2d
+	SpecFingerprint uint64 = 0x8f4206578b2a5026
 	HelloVersion           = 1
 )
 

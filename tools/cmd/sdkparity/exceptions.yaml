@@ -19,6 +19,9 @@
     python: {lease.wait_lost: lease.ended, held_key.wait_lost: held_key.ended}
     dotnet: {lease.lost_token: lease.ended, held_key.lost_token: held_key.ended}
 
+- why: The fitz command, which is written in Go, looks its session up in the admin interface to learn its family.
+  only: {go: [client.session_id]}
+
 - why: Python holds a lease or key for a block with async with, and .NET until it is disposed. Python and Rust can stop the
     work, so they have a choice.
   only:

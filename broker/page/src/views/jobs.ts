@@ -251,7 +251,7 @@ export class JobsView extends ContentView<Job> {
       if (!(await confirm(question))) return;
       const changed = await this.connection.change(path, { ...query, family, route });
       if (path !== admin.queueConfigurePath && changed.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(report(change, changed));
+      toast(`Family ${printable(family)}: ${report(change, changed)}`);
     } catch (error) {
       toast(`${verb} ${what} failed: ${explain(error)}.`, true);
     }
