@@ -7,5 +7,6 @@ import (
 	_ "github.com/go-task/task/v3/cmd/task"
 	_ "github.com/goreleaser/nfpm/v2/cmd/nfpm"
 	_ "golang.org/x/perf/cmd/benchstat"
+	_ "golang.org/x/tools/cmd/stress"
 	_ "honnef.co/go/tools/cmd/staticcheck"
 )

@@ -37,10 +37,10 @@ const good = "func FuzzGood(f *testing.F) { f.Fuzz(func(t *testing.T, b []byte) 
 func TestTargetsRun(t *testing.T) {
 	root := module(t, good+"func FuzzAlso(f *testing.F) { f.Fuzz(func(t *testing.T, n int) {}) }\n")
 	var out bytes.Buffer
-	if err := (options{fuzztime: "50x", jobs: 2, out: &out}).run(t.Context(), root); err != nil {
+	if err := (options{fuzztime: "50x", jobs: 2, out: &out}).run(root); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"fuzz FuzzGood", "fuzz FuzzAlso", "50 executions", "fuzz: 2 targets, 50x each, 2 at a time: 100 executions, no failure"} {
+	for _, want := range []string{"fuzz FuzzGood example.test/m/p ok", "fuzz FuzzAlso example.test/m/p ok"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, out.String())
 		}
@@ -48,13 +48,11 @@ func TestTargetsRun(t *testing.T) {
 }
 
 func TestSeedsDoNotUseUpTheCount(t *testing.T) {
-	root := module(t, "func FuzzSeeded(f *testing.F) { for i := range 80 { f.Add(i) }; f.Fuzz(func(t *testing.T, n int) {}) }\n")
-	var out bytes.Buffer
-	if err := (options{fuzztime: "50x", jobs: 1, out: &out}).run(t.Context(), root); err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(out.String(), ": 50 executions, no failure") {
-		t.Errorf("output %s", out.String())
+	root := module(t, "func FuzzSeeded(f *testing.F) { for i := range 80 { f.Add(i) }; "+
+		"f.Fuzz(func(t *testing.T, n int) { if n < 0 || n >= 80 { t.Fatal(`no seed`) } }) }\n")
+	err := options{fuzztime: "70x", jobs: 1, out: t.Output()}.run(root)
+	if err == nil || !strings.Contains(err.Error(), "no seed") {
+		t.Errorf("no new input was tried: %v", err)
 	}
 }
 
@@ -62,8 +60,8 @@ func TestSeedsDoNotUseUpTheCount(t *testing.T) {
 func TestFailureIsFound(t *testing.T) {
 	root := module(t, good+"func FuzzBad(f *testing.F) { f.Fuzz(func(t *testing.T, b []byte) { if len(b) > 1 { t.Fatal(\"too long\") } }) }\n")
 	var out bytes.Buffer
-	err := options{fuzztime: "5000x", jobs: 1, out: &out}.run(t.Context(), root)
-	if err == nil || !strings.Contains(err.Error(), "new failing input") || !strings.Contains(err.Error(), "too long") {
+	err := options{fuzztime: "5000x", jobs: 1, out: &out}.run(root)
+	if err == nil || !strings.Contains(err.Error(), "Failing input written") || !strings.Contains(err.Error(), "too long") {
 		t.Errorf("error %v", err)
 	}
 	if !strings.Contains(out.String(), "FAILED") || !strings.Contains(out.String(), "fuzz FuzzGood") {
@@ -77,13 +75,13 @@ func TestMistakes(t *testing.T) {
 		o    options
 		want string
 	}{
-		{options{fuzztime: "1x", jobs: 0}, "at least one"},
+		{options{fuzztime: "1x", jobs: 0}, "-parallel"},
 		{options{fuzztime: "1x", jobs: 1, only: "Nothing"}, "no fuzz target"},
 		{options{fuzztime: "0x", jobs: 1}, "invalid value"},
 		{options{fuzztime: "soon", jobs: 1}, "invalid value"},
 	} {
 		c.o.out = &bytes.Buffer{}
-		if err := c.o.run(t.Context(), root); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := c.o.run(root); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c.o, err)
 		}
 	}
@@ -97,21 +95,14 @@ func TestEndedByDeadline(t *testing.T) {
 	for out, want := range map[string]bool{
 		running + "--- FAIL: FuzzX (30.02s)\n    context deadline exceeded\nFAIL\n":                                                       true,
 		running + "--- FAIL: FuzzX (30.02s)\n    context deadline exceeded\nFAIL\nexit status 1\n":                                        true,
-		running + "--- FAIL: FuzzY (30.02s)\n    context deadline exceeded\nFAIL\n":                                                       false,
 		running + "--- FAIL: FuzzX (30.02s)\n    x_test.go:7: context deadline exceeded\nFAIL\n":                                          false,
 		running + "--- FAIL: FuzzX (30.02s)\n    fuzzing process hung or terminated unexpectedly: exit status 2\nFAIL\n":                  false,
 		running + "--- FAIL: FuzzX (1s)\n    context deadline exceeded\n    \n    Failing input written to testdata/fuzz/FuzzX/1\nFAIL\n": false,
 		running + "panic: context deadline exceeded\nFAIL\n":                                                                              false,
 		running + "PASS\n": false,
 	} {
-		if got := endedByDeadline([]byte(out), "FuzzX"); got != want {
+		if got := atDeadline.MatchString(out); got != want {
 			t.Errorf("%v for\n%s", got, out)
 		}
-	}
-	if n := executions([]byte(running)); n != 1201 {
-		t.Errorf("%d executions", n)
-	}
-	if n := executions([]byte("PASS\n")); n != 0 {
-		t.Errorf("%d executions of nothing", n)
 	}
 }

@@ -1,121 +1,57 @@
-// Command stress repeats the tests that the latest change added or edited, while it keeps every
-// core busy: Go test functions, test files of the other SDKs, the live page's tests, and scenarios
-// in every language. A command that fails is not repeated, and the others still run. Arguments
-// after -- go to go test.
+// Command stress repeats Go tests to find flaky ones. Given a package, it runs several copies of its tests at a time
+// with golang.org/x/tools/cmd/stress, so that they compete for the cores. Without one, it repeats the tests that the
+// latest change added or edited in the root module. Other arguments after -- are those of go test.
 //
-//	stress -count 20 -- -race
+//	stress -count 20 -- ./broker/lease -run TestRenew
 package main
 
 import (
-	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
-	"os/signal"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
-	"syscall"
-
-	"github.com/fitzwire/fitz/internal/dev/change"
-	"github.com/fitzwire/fitz/internal/dev/languages"
+	"strconv"
+	"strings"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
 	count := flag.Int("count", 20, "how often to run each test")
 	flag.Parse()
-	if err := stress(ctx, os.Stdout, *count, flag.Args()); err != nil {
+	if err := stress(*count, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "stress:", err)
 		os.Exit(1)
 	}
 }
 
-func stress(ctx context.Context, out *os.File, count int, goFlags []string) error {
+func stress(count int, args []string) error {
 	if count < 1 {
-		return errors.New("the count must be at least 1")
+		return fmt.Errorf("the count is %d, and must be at least 1", count)
 	}
-	files, revision, err := change.Since(ctx, ".", change.Auto)
+	if !slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "./") }) {
+		changed := []string{"run", "./tools/cmd/gotest", "-suite", "changed", "--", "-vet=off", "-timeout", "120m", "-count", strconv.Itoa(count)}
+		return run(append(changed, args...)...)
+	}
+	program, err := filepath.Abs(".task/bin/stress")
 	if err != nil {
 		return err
 	}
-	jobs, err := plan(os.DirFS("."), files, count, goFlags)
-	if err != nil {
+	if err := run("-C", "tools/deps", "build", "-o", program, "golang.org/x/tools/cmd/stress"); err != nil {
 		return err
 	}
-	if len(jobs) == 0 {
-		fmt.Fprintln(out, "nothing to repeat: no file with tests has changed since", revision)
-		return nil
+	if slices.Contains(args, "-race") {
+		if err := os.Setenv("CGO_ENABLED", "1"); err != nil {
+			return err
+		}
 	}
-	installed, _, err := languages.Choose(ctx, []string{languages.All})
-	if err != nil {
-		return err
-	}
-	jobs, err = prepare(out, jobs, installed, func(sdk *languages.Language) error { return sdk.Prepare(ctx, ".", out) })
-	if err != nil {
-		return err
-	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	occupyCores(ctx)
-	return repeat(ctx, out, jobs, func(j job) error { return j.run(ctx, out) })
+	repeat := fmt.Sprintf("'%s' -count %d -p %d", program, count, 2*runtime.NumCPU())
+	return run(append([]string{"test", "-vet=off", "-timeout", "120m", "-count", "1", "-exec", repeat}, args...)...)
 }
 
-// prepare builds each installed SDK that a job needs, and returns the jobs that can run.
-func prepare(out io.Writer, jobs []job, installed []*languages.Language, build func(*languages.Language) error) ([]job, error) {
-	for _, sdk := range installed {
-		if !slices.ContainsFunc(jobs, func(j job) bool { return j.sdk == sdk }) {
-			continue
-		}
-		if err := build(sdk); err != nil {
-			return nil, err
-		}
-	}
-	var ready []job
-	for _, j := range jobs {
-		if j.sdk == nil || slices.Contains(installed, j.sdk) {
-			ready = append(ready, j)
-		} else {
-			fmt.Fprintf(out, "left out: %v: needs %v\n", j, j.sdk.Tools)
-		}
-	}
-	return ready, nil
-}
-
-// repeat runs each job until its first failure, and ends with the commands that failed.
-func repeat(ctx context.Context, out io.Writer, jobs []job, run func(job) error) error {
-	var failures []string
-	for _, j := range jobs {
-		for round := 1; round <= j.times; round++ {
-			fmt.Fprintf(out, "run %d of %d: %v\n", round, j.times, j)
-			err := run(j)
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			if err != nil {
-				failures = append(failures, fmt.Sprintf("%v  # run %d: %v", j, round, err))
-				break
-			}
-		}
-	}
-	for _, failure := range failures {
-		fmt.Fprintln(out, "repeat:", failure)
-	}
-	if len(failures) > 0 {
-		return fmt.Errorf("%d of %d commands failed", len(failures), len(jobs))
-	}
-	return nil
-}
-
-// occupyCores spins on every core until ctx is cancelled.
-func occupyCores(ctx context.Context) {
-	for range runtime.GOMAXPROCS(0) {
-		go func() {
-			for ctx.Err() == nil {
-				runtime.Gosched()
-			}
-		}()
-	}
+func run(goArgs ...string) error {
+	cmd := exec.Command("go", goArgs...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	return cmd.Run()
 }
