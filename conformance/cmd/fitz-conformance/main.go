@@ -3,6 +3,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -356,6 +357,7 @@ func (r *runCommand) drivers(
 
 // seedOf is the given seed, or a new one.
 func seedOf(text string) (uint64, error) {
+	text = cmp.Or(text, os.Getenv("FITZ_TEST_SEED")) // the project's own tasks leave nothing to chance
 	if text == "" {
 		return uint64(time.Now().UnixNano()) % 1_000_000_007, nil
 	}

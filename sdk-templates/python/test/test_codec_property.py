@@ -28,6 +28,7 @@ checked = settings(
     deadline=None,
     suppress_health_check=[HealthCheck.too_slow, HealthCheck.filter_too_much],
     database=None,
+    derandomize="FITZ_TEST_SEED" in os.environ,
 )
 
 

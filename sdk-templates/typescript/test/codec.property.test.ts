@@ -10,7 +10,8 @@ import { allVectors } from './vectors.js';
 /** Runs a property for FITZ_FUZZ_SECONDS. */
 function check<T>(property: fc.IProperty<T>): void {
   const seconds = Number(process.env.FITZ_FUZZ_SECONDS ?? 1);
-  fc.assert(property, { numRuns: Number.POSITIVE_INFINITY, interruptAfterTimeLimit: seconds * 1000 });
+  const seed = Number(process.env.FITZ_TEST_SEED ?? Date.now());
+  fc.assert(property, { seed, numRuns: Number.POSITIVE_INFINITY, interruptAfterTimeLimit: seconds * 1000 });
 }
 
 /** Returns what a function returns, undefined when it throws CodecError. */

@@ -17,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 const keyspace = "kv://r/a/k"
@@ -25,7 +26,7 @@ const keyspace = "kv://r/a/k"
 // every connection with it.
 func underCuts(t *testing.T, types []wire.MessageType, test func(*testing.T, *fitztest.Broker)) {
 	synctest.Test(t, func(t *testing.T) {
-		broker, seed := fitztest.Start(t), rand.Uint64()
+		broker, seed := fitztest.Start(t), testtool.Seed(t)
 		t.Log("seed", seed)
 		random := rand.New(rand.NewPCG(seed, 0))
 		ctx, stop := context.WithCancel(t.Context())

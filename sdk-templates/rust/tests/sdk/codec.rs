@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use fitzwire::Selector;
 use fitzwire::testing::{CodecError, Form, RECORDS, RecordCodec, decode_refusal, push_record, split_records};
 use proptest::prelude::*;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 use serde_json::Value;
 
 use crate::support::read;
@@ -133,8 +133,11 @@ fn every_transport_message_is_split_as_the_specification_says() {
 fn check<S: Strategy>(strategy: &S, property: impl Fn(S::Value) -> Result<(), TestCaseError>) {
     let seconds = std::env::var("FITZ_FUZZ_SECONDS").map_or(1, |text| text.parse().expect("it is a number"));
     let end = Instant::now() + Duration::from_secs(seconds);
-    while Instant::now() < end {
-        let mut runner = TestRunner::new(Config { cases: 256, failure_persistence: None, ..Config::default() });
+    let first: Option<u64> = std::env::var("FITZ_TEST_SEED").ok().map(|text| text.parse().expect("it is a number"));
+    for round in (0..).take_while(|_| Instant::now() < end) {
+        let rng_seed = first.map_or(RngSeed::Random, |seed| RngSeed::Fixed(seed + round));
+        let config = Config { cases: 256, failure_persistence: None, rng_seed, ..Config::default() };
+        let mut runner = TestRunner::new(config);
         runner.run(strategy, &property).unwrap_or_else(|error| panic!("{error}"));
     }
 }
