@@ -14,17 +14,14 @@ vars:
   COMMIT:
     sh: git rev-parse --short=12 HEAD 2>/dev/null || echo unknown
   LDFLAGS: -w -X github.com/fitzwire/fitz/internal/version.Commit={{.COMMIT}}
+  # The tasks that ./task lists.
+  MAIN_TASKS: up|up:cluster|build|gen|check|test|test:all|test:ci|conformance|docs|bench|release
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
-  # ONE_IN=4 runs a quarter of test:programs, of test:race and of the parts that start with ?. The commit's hash picks them.
-  SAMPLE: -one-in {{.ONE_IN | default "1"}}
-  PARTS: go run ./tools/cmd/parts -task {{.TASK_EXE}} {{.SAMPLE}}
-  QUICK_CHECKS: check:format check:shell check:spec check:drift check:imports
-  # With CI=true the task test runs these before any test. The other checks of test:ci wait for the cache that .ci/run fills.
-  SLOW_CHECKS: check:lint check:selftest check:sdks check:page conformance:coverage check:reference check:compat docs
+  PARTS: go run ./tools/cmd/parts -task {{.TASK_EXE}}
   # gotest reports skips, and selects tests by the tier that they declare: see go doc ./tools/cmd/gotest.
   GOTEST: go run ./tools/cmd/gotest
-  GO_SUITE: '{{.GOTEST}} {{.SAMPLE}} -suite'
+  GO_SUITE: '{{.GOTEST}} -suite'
   # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.
   TEST_FLAGS: -vet=off -timeout 20m
   GO_TEST: '{{.GOTEST}} -- {{.TEST_FLAGS}}'
@@ -42,8 +39,16 @@ vars:
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:
+  default:
+    cmds:
+      - |
+        {{.TASK_EXE}} --list --color=false | sed -nE 's/^\* ({{.MAIN_TASKS}}): +/\1 /p' |
+          while read -r name text; do printf '%-12s %s\n' "$name" "$text"; done
+        printf '\n./task --list-all lists the other tasks.\n'
+
   build:
     desc: Build fitzd, fitz, fitzgen, fitz-conformance and the others into bin/
+    env: {GOGC: 400}
     cmds:
       - mkdir -p bin
       - go build -ldflags "{{.LDFLAGS}}" -o bin/ {{.BINARIES}}
@@ -57,24 +62,19 @@ tasks:
   build:demo:
     internal: true
     cmds:
-      - echo "building the broker, the CLI and the example shop, which takes a few minutes the first time"
-      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop
+      - tools/tasks/up.sh --build
 
   up:
     desc: Run the broker with the example shop and a demo worker fleet; arguments after -- go to fitzd
-    env: {FITZ_LANGUAGES: all}
-    deps: [build:demo]
     interactive: true
     cmds:
-      - bin/fitz-up {{.CLI_ARGS}}
+      - tools/tasks/up.sh {{.CLI_ARGS}}
 
   up:cluster:
     desc: Run the same on a cluster of three nodes, and show how to kill the leader; arguments after -- go to every fitzd
-    env: {FITZ_LANGUAGES: all}
-    deps: [build:demo]
     interactive: true
     cmds:
-      - bin/fitz-up --cluster .task/cluster {{.CLI_ARGS}}
+      - tools/tasks/up.sh --cluster .task/cluster {{.CLI_ARGS}}
 
   gen:
     desc: Regenerate generated/ from spec/, and bundle the live page

@@ -5,7 +5,7 @@ tasks:
   check:
     desc: Run the static checks (format, spec rules, generated code, imports, and lint for every language whose toolchain is installed)
     cmds:
-      - '{{.PARTS}} {{.QUICK_CHECKS}} check:lint check:connectors check:peers check:adapters check:page check:sdks'
+      - '{{.PARTS}} check:format check:shell check:spec check:drift check:imports check:lint check:connectors check:peers check:adapters check:page check:sdks'
 
   check:shell:
     desc: Run shellcheck on every shell script
@@ -100,9 +100,22 @@ tasks:
   check:drift:
     desc: Check that generated/ and the live page bundle are up to date
     cmds:
-      - go run ./codegen/cmd/fitzgen drift
+      - task: check:drift:generated
       - task: page:npm
         vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
+
+  check:drift:generated:
+    desc: Check that generated/ is up to date
+    cmds:
+      - go run ./codegen/cmd/fitzgen drift
+
+  check:budget:
+    desc: Check that compiling and the quick tests cost no more than tools/tasks/budget.yaml allows
+    cmds:
+      - |
+        tests=$(git ls-files --cached --others --exclude-standard '*_test.go' tools/tasks/budget.yaml)
+        if [ ! -f .task/times.json ] || [ -n "$(find $tests -newer .task/times.json 2>/dev/null)" ]; then {{.TASK_EXE}} test:quick; fi
+      - go run ./tools/cmd/budget -times .task/times.json
 
   check:imports:
     desc: Check that each Go package, and each file of the Go SDK, uses only what its layer allows, and that no shipped program links test code
@@ -118,8 +131,19 @@ tasks:
   check:selftest:
     desc: Verify that each check fails on a deliberately broken copy
     cmds:
-      - go run ./codegen/cmd/fitzgen selftest
+      - task: check:selftest:spec
       - go run ./tools/cmd/sdktest --selftest all
+
+  check:selftest:spec:
+    desc: Verify that each rule of the spec fails on a deliberately broken copy
+    cmds:
+      - go run ./codegen/cmd/fitzgen selftest
+
+  check:sdk:*:
+    desc: Lint one SDK, and verify that its import rule can fail (for example check:sdk:rust)
+    cmds:
+      - go run ./tools/cmd/sdktest --lint {{index .MATCH 0}}
+      - go run ./tools/cmd/sdktest --selftest {{index .MATCH 0}}
 
   sdk:parity:
     desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat

@@ -16,11 +16,20 @@ tasks:
         vars: {CLI_ARGS: --sparse}
 
   conformance:sample:
-    desc: Run every broker case, and every client scenario once per language, in a cell that the commit's hash picks
+    desc: Run every broker case, and every client scenario once per language, always in the same cell
     cmds:
       - 'echo "left out: the other cells of each client scenario: ./task conformance runs them, as does test:full"'
       - task: conformance
-        vars: {CLI_ARGS: '--sample {{.COMMIT}}'}
+        vars: {CLI_ARGS: --sample all}
+
+  conformance:sdk:*:
+    desc: Run every client scenario once with one SDK, and its naive workers (for example conformance:sdk:rust)
+    cmds:
+      - 'echo "left out: the other cells of each client scenario: ./task conformance runs them, as does test:full"'
+      - task: conformance
+        vars: {CLI_ARGS: '--language {{index .MATCH 0}} --subject client --sample {{index .MATCH 0}}'}
+      - task: conformance:ledger
+        vars: {CLI_ARGS: '--language {{index .MATCH 0}} --seed 1'}
 
   conformance:bodies:
     desc: Run the scenarios for jobs, KV and streams with bodies of 100 kB, with the Go SDK; arguments after -- go to fitz-conformance run
@@ -39,6 +48,11 @@ tasks:
     desc: Run the conformance suite under Ginkgo, with the Go SDK
     cmds:
       - '{{.GO_TEST_LONG}} ./conformance'
+
+  conformance:ginkgo:short:
+    desc: Run the lease scenarios and the golden vectors under Ginkgo
+    cmds:
+      - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"'
 
   conformance:run:
     desc: Deprecated name of the task conformance
@@ -111,6 +125,13 @@ tasks:
     cmds:
       - task: conformance:mutants
         vars: {CLI_ARGS: --changed-since auto}
+
+  conformance:mutants:quick:
+    desc: Run one mutation test of each package, always the same
+    cmds:
+      - 'echo "left out: the other mutants of each package: ./task conformance:mutants runs them, as does test:full"'
+      - task: conformance:mutants
+        vars: {CLI_ARGS: --quick}
 
   conformance:mutants:sample:
     desc: Run about three minutes of mutation tests, picked by the commit's hash, affected mutants first

@@ -3,22 +3,25 @@ version: "3"
 
 tasks:
   test:
-    desc: Run the checks for every commit (format, spec, generated code, build, unit and conformance tests, a small fleet, the live page) for Go and each changed SDK
+    desc: Test the spec, the generator, the broker and the Go SDK, with every conformance scenario; needs only Go and git
+    env: {FITZ_LANGUAGES: go, FITZ_TEST_SEED: 1, RAPID_SEED: 1, GOGC: 400}
     cmds:
       - >-
-        {{.PARTS}} {{.QUICK_CHECKS}} {{if eq (env "CI") "true"}}{{.SLOW_CHECKS}}{{end}}
-        build test:unit '?sdk:*' conformance:sample conformance:ledger '?conformance:bodies' '?fleet:small' '?page:test'
+        {{.PARTS}} -skips .task/skips.txt -closing './task test:all tests all five languages'
+        check:format check:spec check:drift:generated build test:quick conformance:sample conformance:ledger
+
+  test:all:
+    desc: Run all unit tests, and every conformance scenario, in each of the five languages whose toolchain is installed
+    cmds:
+      - '{{.PARTS}} check:format check:spec check:drift build test:unit sdk:all conformance:sample conformance:ledger'
 
   test:ci:
-    desc: Run what CI adds to the task test (lint, other platforms, race detector, self-tests, program tests, a sample of mutants)
+    desc: Run what CI adds to the task test, reusing passes with the same inputs; REUSE=false runs every part
     cmds:
-      - >-
-        {{.PARTS}} {{.SLOW_CHECKS}} check:connectors check:peers check:adapters check:platforms:short
-        test:programs test:race test:django conformance:mutants:sample '?test:simulation' '?conformance:follower'
-        '?conformance:browser' '?test:connectors:ci' '?test:peers:ci' '?test:adapters'
+      - '{{.PARTS}} -ci -reuse={{.REUSE | default "true"}} -minutes {{.MINUTES | default "0"}}'
 
   test:stress:
-    desc: Repeat the tests and scenarios that the latest change added or edited, COUNT times (default 20) with every core busy; arguments after -- go to go test
+    desc: Repeat Go tests COUNT times (default 20), a package's under load (-- ./broker/lease -run Renew) or else those that the latest change edited
     cmds:
       - go run ./tools/cmd/stress -count {{.COUNT | default "20"}} -- {{.CLI_ARGS}}
 
@@ -26,7 +29,7 @@ tasks:
     desc: Run the remaining tests, which take hours on two cores (all mutants, long randomized and real-time runs, more seeds, benchmarks)
     cmds:
       - >-
-        {{.PARTS}} check:platforms check:platforms:connectors test:programs test:race conformance:mutants sdk:one-edit
+        {{.PARTS}} check:platforms check:platforms:connectors test:programs test:upgrade test:race conformance:mutants sdk:one-edit
         conformance:ginkgo test:race:full test:crate test:unshortened {{.LONG_PARTS}} test:disk test:models 'test:simulation -- -seeds 3000'
         test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
         conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
@@ -202,7 +205,22 @@ tasks:
   test:unit:
     desc: Run the unit tests and short property tests
     cmds:
-      - '{{.GO_SUITE}} {{.UNIT_SUITE | default "unit"}} -- {{.TEST_FLAGS}}'
+      - '{{.GO_SUITE}} unit -- {{.TEST_FLAGS}}'
+
+  test:quick:
+    desc: Run the unit tests that tools/tasks/budget.yaml does not list as slow
+    cmds:
+      - '{{.GO_SUITE}} quick -times .task/times.json -- {{.TEST_FLAGS}}'
+
+  test:slow:
+    desc: Run the unit tests that tools/tasks/budget.yaml lists as slow
+    cmds:
+      - '{{.GO_SUITE}} slow -- {{.TEST_FLAGS}}'
+
+  test:upgrade:
+    desc: Upgrade a cluster of the last release node by node, under writes
+    cmds:
+      - '{{.GO_SUITE}} upgrade -- {{.TEST_FLAGS}} -count 1'
 
   test:*:
     desc: Test one SDK, including its conformance cases (for example test:typescript)
@@ -212,9 +230,19 @@ tasks:
         vars: {CLI_ARGS: '--language {{index .MATCH 0}} --subject client'}
 
   sdk:*:
-    desc: Build one SDK and run its unit tests (for example sdk:typescript)
+    desc: Build one SDK, and run its unit tests and the guides' examples (for example sdk:typescript)
+    cmds:
+      - task: unit:{{index .MATCH 0}}
+      - task: guides:{{index .MATCH 0}}
+
+  unit:*:
+    desc: Build one SDK and run its unit tests (for example unit:typescript)
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
+
+  guides:*:
+    desc: Check that one SDK's examples print what the guides show (for example guides:typescript)
+    cmds:
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/dev/doctest
 
   page:test:
@@ -227,11 +255,7 @@ tasks:
   test:programs:
     desc: Run the tests that test:unit omits because they start whole programs or are skipped with -short
     cmds:
-      - |
-        status=0
-        {{.GO_SUITE}} programs -- {{.TEST_FLAGS}} || status=$?
-        {{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors" || status=$? # conformance:sample runs every scenario
-        exit $status
+      - '{{.GO_SUITE}} programs -- {{.TEST_FLAGS}}'
 
   test:unshortened:
     desc: Run at full size the tests that -short reduces

@@ -24,6 +24,11 @@ func (l *Language) Prepare(ctx context.Context, root string, log io.Writer) erro
 	if l.Build == nil {
 		return nil
 	}
+	unlock, err := l.lock(root)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	folder := filepath.Join(root, l.Folder())
 	stale, err := l.install(ctx, folder, log)
 	if err != nil {
@@ -44,16 +49,34 @@ func (l *Language) Prepare(ctx context.Context, root string, log io.Writer) erro
 			return err
 		}
 	}
-	if err := os.MkdirAll(filepath.Dir(mark), 0o755); err != nil {
-		return err
-	}
 	return os.WriteFile(mark, []byte(files), 0o644)
 }
 
 // InstallPackages installs the SDK's dependencies if they are missing or out of date, and builds nothing.
 func (l *Language) InstallPackages(ctx context.Context, root string, log io.Writer) error {
-	_, err := l.install(ctx, filepath.Join(root, l.Folder()), log)
+	unlock, err := l.lock(root)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	_, err = l.install(ctx, filepath.Join(root, l.Folder()), log)
 	return err
+}
+
+// lock waits until no other process installs or builds the SDK, as another part of CI may.
+func (l *Language) lock(root string) (unlock func(), err error) {
+	dir := filepath.Join(root, ".task", "languages")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	file, err := os.Create(filepath.Join(dir, l.Name+".lock"))
+	if err != nil {
+		return nil, err
+	}
+	if err := lockFile(file); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return func() { _ = file.Close() }, nil
 }
 
 // install installs the packages of others if that is needed, and reports whether it was.

@@ -29,8 +29,6 @@ type Language struct {
 
 	Imports ImportRule
 
-	TestFiles TestFiles // Go has none: tools/cmd/gotest selects single functions
-
 	Driver []string // of the conformance suite; of Go the tools build their own
 	Fleet  []string // worker of tools/cmd/fleet; of Go that program itself
 	Up     []string // worker of tools/cmd/fitz-up; of Go the command line tool
@@ -99,10 +97,6 @@ var Table = []Language{
 				{"src/queue/consumer.ts", "import type { Client } from '../client.js';"},
 			},
 		},
-		TestFiles: TestFiles{
-			regexp.MustCompile(`node:test`), ".test.ts",
-			[]string{"node", "--test", "--test-timeout=600000", "dist/test/$name.js"},
-		},
 	},
 	{
 		Name: "python", Tools: []Tool{{"python3", "3.11"}}, Printed: "src/fitzwire/_gen",
@@ -130,10 +124,6 @@ var Table = []Language{
 				{"src/fitzwire/_kv/entry.py", "from .._lease.handle import Lease"},
 				{"src/fitzwire/_core/window.py", "from .._gen.notice import NOTICE_PUBLISH"},
 			},
-		},
-		TestFiles: TestFiles{
-			regexp.MustCompile(`(?m)^\s*(async )?def test_`), ".py",
-			[]string{"../../.task/python/bin/python", "-m", "pytest", "-ra", "--long", "test/$name.py"},
 		},
 	},
 	{
@@ -173,10 +163,6 @@ var Table = []Language{
 				{"src/transfer/upload.rs", "fn f(_: crate::Client) {}"},
 				{"src/rpc/calls.rs", "impl Session { pub fn serve(&self) {} }"},
 			},
-		},
-		TestFiles: TestFiles{
-			regexp.MustCompile(`#\[(tokio::)?test\b`), ".rs",
-			[]string{"cargo", "test", "--locked", "--all-features", "--tests", "--", "$name::"},
 		},
 	},
 	{
@@ -223,10 +209,6 @@ var Table = []Language{
 		},
 
 		Example: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Guides/release/Guides.dll", "$name"},
-		TestFiles: TestFiles{
-			regexp.MustCompile(`\[(Fact|Theory)\b`), "Tests.cs",
-			[]string{"dotnet", "run", "-c", "Release", "--project", "test", "--", "-class", "*.$name"},
-		},
 	},
 }
 
@@ -246,13 +228,6 @@ func Named(name string) (*Language, error) {
 		names = append(names, Table[i].Name)
 	}
 	return nil, fmt.Errorf("there is no SDK for the language %q, only for %s", name, strings.Join(names, ", "))
-}
-
-// Changed reports whether one of these files, named from the root with slashes, belongs to the language.
-func (l *Language) Changed(files []string) bool {
-	return slices.ContainsFunc(files, func(file string) bool {
-		return strings.HasPrefix(file, l.Folder()+"/") || strings.HasPrefix(file, l.Generated()+"/")
-	})
 }
 
 // ErrMissing means that a part of a toolchain is not on this machine.

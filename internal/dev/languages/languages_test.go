@@ -32,17 +32,6 @@ func TestTable(t *testing.T) {
 	}
 }
 
-func TestChanged(t *testing.T) {
-	l := Language{Name: "x"}
-	for file, want := range map[string]bool{
-		"sdk-templates/x/a": true, "generated/x/a/b": true, "sdk-templates/xy/a": false, "docs/sdk-templates/x/a": false,
-	} {
-		if got := l.Changed([]string{"README.md", file}); got != want {
-			t.Errorf("%s: %v", file, got)
-		}
-	}
-}
-
 // program puts a program into a folder that is searched first.
 func program(t *testing.T, name, script string) {
 	t.Helper()

@@ -6,16 +6,16 @@
 //
 // With -suite it selects the packages and tests itself, by the tiers that they declare:
 //
-//	unit         all but the tiers programs and full, with -short
-//	unraced      the part of unit that race does not cover
+//	unit         all but the tiers programs, upgrade and full, with -short
+//	quick, slow  the two halves of unit; tools/tasks/budget.yaml lists the second
 //	race         the concurrent packages under the race detector, with -short and without the tier bulky
 //	bulky        the tier bulky under the race detector
 //	programs     the tier programs
+//	upgrade      the tier upgrade
 //	unshortened  the packages that call testing.Short, without -short
 //	changed      the tests that the latest change added or edited
 //
-// With -one-in N, the commit's hash picks about one in N of the tests of programs and of the packages of race, besides
-// those with a test that the latest change added or edited. With the same N, unraced runs what race leaves out.
+// With -reuse, a suite leaves out each package that has passed with the same inputs, and says so.
 //
 // docs/development/testing-contract.md describes the tiers.
 package main
@@ -30,12 +30,15 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/passes"
 )
 
 type command struct {
 	dir, suite, show string
-	oneIn            uint64
-	list             bool
+	times            string
+	list, reuse      bool
 	out              io.Writer
 }
 
@@ -44,7 +47,8 @@ func main() {
 	flag.StringVar(&c.dir, "C", ".", "the module's directory")
 	flag.StringVar(&c.suite, "suite", "", "the tests to run, in place of packages after --")
 	flag.StringVar(&c.show, "show", "", "also print the lines of passing tests that contain this string")
-	flag.Uint64Var(&c.oneIn, "one-in", 1, "run a sample of about one in `N` of the suites programs and race")
+	flag.StringVar(&c.times, "times", "", "write the seconds of each test that passes to this `file`, for tools/cmd/budget")
+	flag.BoolVar(&c.reuse, "reuse", os.Getenv(passes.ReuseVariable) != "", "reuse and record the passes of a suite's packages")
 	flag.BoolVar(&c.list, "list", false, "print the packages and run nothing")
 	flag.Parse()
 	if err := c.run(context.Background(), flag.Args()); err != nil {
@@ -65,31 +69,54 @@ func (c command) run(ctx context.Context, args []string) error {
 	if (c.suite == "") == (len(named) == 0) {
 		return errors.New("want either -suite, or packages that start with ./")
 	}
-	calls := []call{{packages: named}}
+	plan := plan{calls: []call{{packages: named}}}
+	var err error
 	if c.suite != "" {
-		var err error
-		if calls, err = c.plan(ctx); err != nil {
+		if plan, err = c.plan(ctx); err != nil {
 			return err
 		}
 	}
-	if len(calls) == 0 {
+	if len(plan.calls) == 0 {
 		fmt.Fprintf(c.out, "no %s tests in %s\n", c.suite, c.dir)
 	}
-	var failures []error
-	for _, call := range calls {
-		call.flags = slices.Concat(call.flags, flags)
-		if c.list {
-			fmt.Fprintln(c.out, strings.Join(call.packages, "\n"))
-		} else {
-			failures = append(failures, c.test(ctx, call))
+	var earlier *reuse
+	if c.reuse && c.suite != "" {
+		if earlier, err = newReuse(ctx, plan.packages); err != nil {
+			return err
 		}
+	}
+	var failures []error
+	times := budget.Times{}
+	for _, call := range plan.calls {
+		call.flags = slices.Concat(call.flags, flags)
+		p := printer{command: c, call: call, times: times}
+		if earlier != nil {
+			p.packages = earlier.without(c.out, call)
+			p.passed = func(pkg string, skipped []string) { earlier.record(ctx, c.out, call, pkg, skipped) }
+		}
+		if c.list {
+			fmt.Fprintln(c.out, strings.Join(p.packages, "\n"))
+		} else if len(p.packages) > 0 {
+			failures = append(failures, c.test(ctx, &p))
+		}
+	}
+	if earlier != nil && earlier.reused > 0 {
+		fmt.Fprintf(c.out, "note: reused the passes of %d of %d packages\n", earlier.reused, earlier.asked)
+	}
+	if c.suite == "quick" {
+		fmt.Fprintf(c.out, "summary: %d Go tests passed; %d more belong to other tasks, such as test:slow and test:programs\n",
+			len(times), plan.others)
+	}
+	if c.times != "" {
+		failures = append(failures, times.Save(c.times))
 	}
 	return errors.Join(failures...)
 }
 
 // test runs go test once. Its exit status decides the result, except that each named package must have a test to run:
 // go test passes when a task's -run names a test that has been renamed.
-func (c command) test(ctx context.Context, call call) error {
+func (c command) test(ctx context.Context, p *printer) error {
+	call := p.call
 	args := slices.Concat([]string{"test", "-json"}, call.filter, call.packages, call.flags)
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir, cmd.Stderr = c.dir, os.Stderr
@@ -104,7 +131,6 @@ func (c command) test(ctx context.Context, call call) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	p := printer{command: c, call: call, held: map[string][]event{}}
 	if err := errors.Join(p.read(events), cmd.Wait()); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/budget"
 )
 
 const (
@@ -57,7 +57,7 @@ func git(t *testing.T, lines ...string) {
 // planned applies the filters of a command's calls as go test does.
 func planned(t *testing.T, cmd command) []string {
 	t.Helper()
-	calls, err := cmd.plan(t.Context())
+	plan, err := cmd.plan(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func planned(t *testing.T, cmd command) []string {
 	var got []string
 	for _, p := range packages {
 		for _, test := range p.tests {
-			for _, c := range calls {
+			for _, c := range plan.calls {
 				matches := regexp.MustCompile(c.filter[1]).MatchString(test.name)
 				if slices.Contains(c.packages, p.importPath) && matches == (c.filter[0] == "-run") {
 					got = append(got, filepath.Base(p.dir)+"."+strings.TrimPrefix(test.name, "Test"))
@@ -85,17 +85,28 @@ func TestSuitesFollowTheDeclaredTiers(t *testing.T) {
 		"broker/b/x_test.go": header + empty("Model"),
 		"broker/c/x_test.go": "//fitz:tier sequential\n\n" + header + empty("A"),
 		"broker/d/x_test.go": header + empty("A"),
-		"broker/d/y_test.go": "//go:build !race\n\npackage p\n",
+		budget.File:          "slow: {broker/a: [TestB]}",
 		"e/x_test.go":        header + empty("A"),
-		"f/x_test.go":        "//fitz:tier programs\n\n" + header + empty("A"),
+		"f/x_test.go":        "//fitz:tier programs\n\n" + header + empty("A") + "//fitz:tier upgrade\n" + empty("Old"),
 		"g/x_test.go":        "//fitz:tier full\n\n" + header + empty("A"),
 	})
 	expectSuite(t, "unit", "a.A a.B a.Model b.Model c.A d.A e.A")
 	expectSuite(t, "race", "a.A a.B b.Model d.A")
-	expectSuite(t, "unraced", "a.Model c.A d.A e.A")
+	expectSuite(t, "quick", "a.A a.Model b.Model c.A d.A e.A")
+	expectSuite(t, "slow", "a.B")
+	expectSuite(t, "upgrade", "f.Old")
 	expectSuite(t, "bulky", "a.Model")
 	expectSuite(t, "programs", "a.Slow f.A")
 	expectSuite(t, "unshortened", "a.A a.B a.Model a.Slow")
+}
+
+func TestSlowTestThatDoesNotExistIsRejected(t *testing.T) {
+	for _, list := range []string{"a: [TestRenamed]", "a: [TestSlow]", "moved: [TestA]"} {
+		enterModule(t, map[string]string{"a/x_test.go": header + empty("A") + skipShort, budget.File: "slow: {" + list + "}"})
+		if _, err := (command{dir: ".", suite: "quick"}).plan(t.Context()); err == nil || !strings.Contains(err.Error(), "no such unit test") {
+			t.Errorf("%s: %v", list, err)
+		}
+	}
 }
 
 func TestBubblesAreRacedOnOneCore(t *testing.T) {
@@ -104,12 +115,11 @@ func TestBubblesAreRacedOnOneCore(t *testing.T) {
 		"broker/b/x_test.go": header + "import \"testing/synctest\"\n" + empty("A"),
 	})
 	expectSuite(t, "race", "a.A b.A")
-	expectSuite(t, "unraced", "b.A")
-	calls, err := command{dir: ".", suite: "race"}.plan(t.Context())
+	plan, err := command{dir: ".", suite: "race"}.plan(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range calls {
+	for _, c := range plan.calls {
 		if slices.Contains(c.packages, "m/broker/b") != slices.Contains(c.flags, "-cpu=1") {
 			t.Errorf("%v runs with %v", c.packages, c.flags)
 		}
@@ -145,7 +155,9 @@ func TestChangedSuiteHasAddedAndEditedTests(t *testing.T) {
 }
 
 func TestSkipsAndFailuresAreReported(t *testing.T) {
-	t.Setenv(languages.Variable, "")
+	for _, name := range taskVariables {
+		t.Setenv(name, "")
+	}
 	enterModule(t, map[string]string{
 		"a/x_test.go": header + skipShort + `
 func TestPasses(t *testing.T) { t.Log("hidden") }

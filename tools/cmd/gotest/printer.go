@@ -9,13 +9,21 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/fitzwire/fitz/internal/dev/budget"
 	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/passes"
 	"github.com/fitzwire/fitz/internal/dev/shell"
+	"github.com/fitzwire/fitz/internal/dev/skips"
 )
 
 // event is a line of go test -json.
-type event struct{ Action, Package, Test, Output string }
+type event struct {
+	Time                          time.Time
+	Elapsed                       float64
+	Action, Package, Test, Output string
+}
 
 // printer turns events into the output of go test without -v, plus the "left out:" and "repeat:" lines that
 // tools/cmd/parts collects.
@@ -25,9 +33,15 @@ type printer struct {
 	held   map[string][]event // by package: the output of tests that are still running, and of the package itself
 	failed []string           // packages for which a command was printed
 	empty  []string           // packages whose tests were all filtered out
+
+	skipped map[string][]string                // by package
+	passed  func(pkg string, skipped []string) // called for each package that passes; may be nil
+	resumed map[string]time.Time               // when each test last started or continued
+	times   budget.Times
 }
 
 func (p *printer) read(events io.Reader) error {
+	p.held, p.skipped, p.resumed = map[string][]event{}, map[string][]string{}, map[string]time.Time{}
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -63,13 +77,22 @@ func (p *printer) handle(e event) {
 		} else if !progress.MatchString(e.Output) {
 			p.held[e.Package] = append(p.held[e.Package], e)
 		}
+	case "run", "cont":
+		p.resumed[e.Package+" "+e.Test] = e.Time
 	case "pass":
 		p.take(e)
+		if name := e.Package + " " + e.Test; e.Test == "" && p.passed != nil {
+			p.passed(e.Package, p.skipped[e.Package])
+		} else if e.Test != "" && !strings.Contains(e.Test, "/") {
+			p.times[name] = max(e.Elapsed, e.Time.Sub(p.resumed[name]).Seconds()) // Elapsed omits parallel subtests
+		}
 	case "skip":
 		logged := logStart.Split(p.take(e), -1)
 		if e.Test != "" { // otherwise the package has no tests
 			reason := strings.Join(strings.Fields(logged[len(logged)-1]), " ")
-			fmt.Fprintf(p.out, "left out: %s %s: %s\n", strings.TrimPrefix(e.Package, modulePath), e.Test, reason)
+			skip := fmt.Sprintf("%s %s: %s", strings.TrimPrefix(e.Package, modulePath), e.Test, reason)
+			p.skipped[e.Package] = append(p.skipped[e.Package], skip)
+			fmt.Fprintln(p.out, skips.Prefix+skip)
 		}
 	case "fail":
 		fmt.Fprint(p.out, p.take(e))
@@ -96,10 +119,13 @@ func (p *printer) take(ended event) string {
 
 const modulePath = "github.com/fitzwire/fitz/"
 
+// taskVariables are the variables that tasks set for tests.
+var taskVariables = append([]string{languages.Variable, "FITZ_SCHEDULES", "FITZ_REQUESTS"}, passes.SeedVariables...)
+
 // repeat returns the shell command that runs a failed test or package again.
 func (p *printer) repeat(e event) string {
 	words := []string{"go", "test"}
-	for _, name := range []string{languages.Variable, "FITZ_SCHEDULES", "FITZ_REQUESTS"} { // tasks set these
+	for _, name := range taskVariables {
 		if value := os.Getenv(name); value != "" {
 			words = slices.Insert(words, 0, name+"="+value)
 		}

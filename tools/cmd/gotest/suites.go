@@ -6,57 +6,77 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/fitzwire/fitz/internal/dev/budget"
 )
 
 // call is one run of go test.
 type call struct {
 	packages, flags []string
-	filter          []string // -run or -skip, with its pattern
+	filter          []string            // -run or -skip, with its pattern
+	tests           map[string][]string // the names of the tests that run, by package
 }
 
 // selector reports whether a suite contains a test.
 type selector func(*testPackage, test) bool
 
+func inUpgrade(_ *testPackage, t test) bool { return t.tier == upgrade }
 func inPrograms(p *testPackage, t test) bool {
-	return p.tier == programs || p.tier != full && t.tier == programs
+	return !inUpgrade(p, t) && (p.tier == programs || p.tier != full && t.tier == programs)
 }
-func inUnit(p *testPackage, t test) bool  { return p.tier != full && !inPrograms(p, t) }
+func inUnit(p *testPackage, t test) bool {
+	return p.tier != full && !inPrograms(p, t) && !inUpgrade(p, t)
+}
 func inRace(p *testPackage, t test) bool  { return inUnit(p, t) && p.concurrent() && t.tier != bulky }
 func inBulky(p *testPackage, t test) bool { return inUnit(p, t) && p.concurrent() && t.tier == bulky }
 
-func (s sample) inPrograms(p *testPackage, t test) bool { return inPrograms(p, t) && s.hasTest(t) }
-
-// inRace samples whole packages, because building a package for the race detector often takes longer than its tests.
-func (s sample) inRace(p *testPackage, t test) bool { return inRace(p, t) && s.hasPackage(p) }
-
-// inUnraced keeps the packages whole that test more without the race detector: they assert more, or run on all cores.
-func (s sample) inUnraced(p *testPackage, t test) bool {
-	return inUnit(p, t) && (!s.inRace(p, t) || p.raceAware || p.bubbles)
+// plan is how a suite runs.
+type plan struct {
+	calls    []call
+	packages []*testPackage // all of the module
+	others   int            // the tests that the calls leave out
 }
 
 // plan returns the calls that run the command's suite.
-func (c command) plan(ctx context.Context) ([]call, error) {
+func (c command) plan(ctx context.Context) (plan, error) {
 	packages, err := loadPackages(ctx, c.dir)
 	if err != nil {
-		return nil, err
+		return plan{}, err
 	}
-	s, err := loadSample(ctx, packages, c.oneIn)
-	if err != nil {
-		return nil, err
+	p := plan{packages: packages}
+	if p.calls, err = c.calls(ctx, packages); err != nil {
+		return plan{}, err
 	}
+	for _, pkg := range packages {
+		p.others += len(pkg.tests)
+		for _, call := range p.calls {
+			p.others -= len(call.tests[pkg.importPath])
+		}
+	}
+	return p, nil
+}
+
+func (c command) calls(ctx context.Context, packages []*testPackage) ([]call, error) {
 	switch c.suite {
 	case "unit":
 		return batch(packages, inUnit, "-short"), nil
-	case "unraced":
-		return batch(packages, s.inUnraced, "-short"), nil
+	case "quick", "slow":
+		b, err := budget.Load(c.dir)
+		if err != nil {
+			return nil, err
+		}
+		inHalf := func(p *testPackage, t test) bool {
+			return inUnit(p, t) && b.IsSlow(p.dir, t.name) == (c.suite == "slow")
+		}
+		return batch(packages, inHalf, "-short"), checkSlow(b, packages)
 	case "race":
-		c.reportSample(s, count(packages, s.inRace), count(packages, inRace))
-		return raced(packages, s.inRace), nil
+		return raced(packages, inRace), nil
 	case "bulky":
 		return raced(packages, inBulky), nil
 	case "programs":
-		c.reportSample(s, count(packages, s.inPrograms), count(packages, inPrograms))
-		return batch(packages, s.inPrograms), nil
+		return batch(packages, inPrograms), nil
+	case "upgrade":
+		return batch(packages, inUpgrade), nil
 	case "unshortened":
 		return batch(packages, func(p *testPackage, _ test) bool { return p.shortened }), nil
 	case "changed":
@@ -64,6 +84,19 @@ func (c command) plan(ctx context.Context) ([]call, error) {
 		return batch(packages, func(_ *testPackage, t test) bool { return changed[t] }), err
 	}
 	return nil, fmt.Errorf("there is no suite %q: see go doc ./tools/cmd/gotest", c.suite)
+}
+
+// checkSlow rejects a list of slow tests that names anything but unit tests, as it would after one is renamed.
+func checkSlow(b *budget.Budget, packages []*testPackage) error {
+	for dir, names := range b.Slow {
+		i := slices.IndexFunc(packages, func(p *testPackage) bool { return p.dir == dir+"/" })
+		for _, name := range names {
+			if i < 0 || !slices.ContainsFunc(packages[i].tests, func(t test) bool { return t.name == name && inUnit(packages[i], t) }) {
+				return fmt.Errorf("%s lists %s as slow, but %s has no such unit test", budget.File, name, dir)
+			}
+		}
+	}
+	return nil
 }
 
 // raced runs the selected tests under the race detector, and on one core in packages that use testing/synctest. The
@@ -78,8 +111,9 @@ func raced(packages []*testPackage, selects selector) []call {
 // group is a set of packages that can share one filter.
 type group struct {
 	packages []string
-	positive bool            // the filter names the tests to run, not those to omit
-	selected map[string]bool // by test name
+	positive bool                // the filter names the tests to run, not those to omit
+	selected map[string]bool     // by test name
+	tests    map[string][]string // the names of the selected tests, by package
 }
 
 // batch covers exactly the selected tests with few calls, since go test runs the packages of a call in parallel.
@@ -99,9 +133,10 @@ func batch(packages []*testPackage, selects selector, flags ...string) (calls []
 		i := slices.IndexFunc(groups, func(g *group) bool { return g.positive == positive && agree(g.selected, selected) })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, &group{positive: positive, selected: map[string]bool{}})
+			groups = append(groups, &group{positive: positive, selected: map[string]bool{}, tests: map[string][]string{}})
 		}
 		groups[i].packages = append(groups[i].packages, p.importPath)
+		groups[i].tests[p.importPath] = names(selected, true)
 		maps.Copy(groups[i].selected, selected)
 	}
 	for _, g := range groups {
@@ -110,7 +145,7 @@ func batch(packages []*testPackage, selects selector, flags ...string) (calls []
 			option = "-run"
 		}
 		pattern := "^(" + strings.Join(names(g.selected, g.positive), "|") + ")$"
-		calls = append(calls, call{packages: g.packages, flags: flags, filter: []string{option, pattern}})
+		calls = append(calls, call{packages: g.packages, flags: flags, filter: []string{option, pattern}, tests: g.tests})
 	}
 	return calls
 }

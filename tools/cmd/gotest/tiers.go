@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"os"
@@ -25,6 +24,7 @@ const (
 	full       = "full"       // a package that only runs where a task names it
 	sequential = "sequential" // a package that starts no goroutine
 	bulky      = "bulky"      // a test that is too slow or too large for the race detector
+	upgrade    = "upgrade"    // a test of the upgrade from the last release, which CI always runs
 )
 
 // concurrentTrees contain the packages that the race detector tests.
@@ -36,7 +36,6 @@ type testPackage struct {
 	tier       string
 	tests      []test
 	shortened  bool // it calls testing.Short
-	raceAware  bool // it has a test file that the race detector's build excludes
 	bubbles    bool // it uses testing/synctest
 }
 
@@ -92,13 +91,6 @@ func (p *testPackage) read(name string) error {
 	if err != nil {
 		return err
 	}
-	raceBuild := build.Default
-	raceBuild.BuildTags = []string{"race"}
-	raced, err := raceBuild.MatchFile(filepath.Split(name))
-	if err != nil {
-		return err
-	}
-	p.raceAware = p.raceAware || !raced
 	p.shortened = p.shortened || bytes.Contains(source, []byte("testing.Short()"))
 	p.bubbles = p.bubbles || slices.ContainsFunc(file.Imports, func(i *ast.ImportSpec) bool { return i.Path.Value == `"testing/synctest"` })
 
@@ -122,13 +114,13 @@ func (p *testPackage) read(name string) error {
 			rest, found := strings.CutPrefix(comment.Text, directive)
 			switch tier := strings.TrimSpace(rest); {
 			case !found:
-			case ofTest && tier == bulky && p.tests[i].tier == "":
+			case ofTest && (tier == upgrade || tier == bulky && p.tests[i].tier == ""):
 				p.tests[i].tier = tier
 			case group.Pos() < file.Package && p.tier == "" && slices.Contains([]string{programs, full, sequential}, tier):
 				p.tier = tier
 			default:
 				return fmt.Errorf("%s: invalid tier %q: a package declares one of programs, full and sequential, "+
-					"and a test that runs under -short may declare bulky", positions.Position(comment.Pos()), tier)
+					"a test may declare upgrade, and one that runs under -short bulky", positions.Position(comment.Pos()), tier)
 			}
 		}
 	}

@@ -6,14 +6,11 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 const addressVariable = "PARTS_TEST_ADDRESS"
@@ -28,61 +25,88 @@ func TestMain(m *testing.M) {
 	fmt.Println("output of", name)
 	switch name {
 	case "skips":
-		fmt.Println("left out: some\nnote: 3 of 9\nmore output")
+		fmt.Println("left out: some\nnote: 3 of 9\nsummary: 7 tests\nmore output")
 	case "long":
 		fmt.Println("left out: runs in", os.Args[2])
 	case "fails":
 		fmt.Println("ok  \tpackage\nrepeat: go test ./x")
 		os.Exit(3)
+	case "edits":
+		if err := os.WriteFile("code", []byte(os.Args[2]), 0o644); err != nil {
+			os.Exit(1)
+		}
+	case "environment":
+		fmt.Println("note:", os.Getenv("FITZ_TEST_SEED"), "reuse="+os.Getenv("FITZ_TEST_REUSE"))
 	case "waits":
+		if slices.Contains(os.Args, "failed") {
+			fmt.Println("repeat: go test ./y")
+		}
 		c, err := net.Dial("tcp", address)
 		if err != nil {
 			os.Exit(1)
 		}
+		fmt.Fprintln(c, os.Args[len(os.Args)-1])
 		_, _ = io.Copy(io.Discard, c)
 	}
 }
 
-func TestParts(t *testing.T) {
+func newRunner(out io.Writer) *runner {
+	return &runner{out: out, task: os.Args[0], slots: 1, now: func() time.Time { return time.Date(2030, 1, 2, 3, 4, 0, 0, time.UTC) }}
+}
+
+// listen returns a function that waits for the next task "waits", and returns its connection and last argument.
+func listen(t *testing.T) func() (net.Conn, string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
 	t.Setenv(addressVariable, l.Addr().String())
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
+	return func() (c net.Conn, name string) {
+		c, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		if _, err := fmt.Fscanln(c, &name); err != nil {
+			t.Fatal(err)
+		}
+		return c, name
 	}
+}
+
+func TestParts(t *testing.T) {
+	next := listen(t)
 	var out bytes.Buffer
 	alive, done := make(chan time.Time), make(chan error)
-	r := runner{out: &out, task: program, alive: alive, since: func(time.Time) time.Duration { return 1500 * time.Millisecond }}
-	go func() { done <- r.run(t.Context(), []string{"one", "waits", "skips", "fails", "later"}) }()
-	c, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := newRunner(&out)
+	r.alive = alive
+	go func() { done <- r.run(t.Context(), named([]string{"one", "waits", "skips", "fails", "later"})) }()
+	c, _ := next()
 	alive <- time.Time{}
 	_ = c.Close()
 	if err := <-done; err == nil || err.Error() != "1 of 5 tasks failed" {
 		t.Errorf("got error %v", err)
 	}
-	const want = `passed   one                             1.5 s
-running  waits                           1.5 s  output of waits
-passed   waits                           1.5 s
-passed   skips                           1.5 s  3 of 9; 1 skipped
+	const want = `passed   one                             0.0 s
+running  waits                           0.0 s  output of waits
+passed   waits                           0.0 s
+passed   skips                           0.0 s  3 of 9; 1 skipped
 output of fails
 repeat: go test ./x
-FAILED   fails                           1.5 s
-passed   later                           1.5 s
-FAILED   all                             1.5 s
+FAILED   fails                           0.0 s
+passed   later                           0.0 s
+FAILED   all                             0.0 s
 
-1 skipped
+1 skipped:
   some
 
-1 failed
+to repeat what failed:
   ./task fails  # exit status 3
     go test ./x
+
+7 tests
+parts: 4 passed, 1 failed
 `
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)
@@ -92,98 +116,52 @@ FAILED   all                             1.5 s
 func TestSecondRunInCIReportsAnUnlistedSkipOfTheFirst(t *testing.T) {
 	t.Setenv(addressVariable, "unused")
 	var out bytes.Buffer
-	r := runner{out: &out, task: os.Args[0], since: func(time.Time) time.Duration { return 0 }}
+	r := newRunner(&out)
 	r.strict, r.reportFile = true, filepath.Join(t.TempDir(), "report")
 	for _, names := range [][]string{{"one", "skips"}, {"one", "long test:full"}} {
 		out.Reset()
-		if err := r.run(t.Context(), names); err == nil {
+		if err := r.run(t.Context(), named(names)); err == nil {
 			t.Errorf("%q passed", names)
 		}
 	}
 	const want = `passed   long test:full                  0.0 s  1 skipped
 FAILED   all                             0.0 s
 
-2 skipped
+2 skipped:
   runs in test:full
   some
 
-1 failed
-  ./task skips  # CI allows only the skips in tools/cmd/parts/skips.go
+to repeat what failed:
+  ./task skips  # CI allows only the skips in internal/dev/skips
     # skipped: some
+
+7 tests
+parts: 2 passed, 1 failed
 `
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
 }
 
-func TestSkipsOfEveryTestRunnerAreFound(t *testing.T) {
-	for line, want := range map[string]bool{
-		"    ok 3 - sockets # SKIP":              true,
-		"﹣ sockets (0.1ms) # no Linux":           true,
-		"SKIPPED [1] test/test_x.py:3: no tool":  true,
-		"test package::builds ... ignored, slow": true,
-		"    Tests.UnixTests.Connects [SKIP]":    true,
-		"--- SKIP: TestFaults (0.00s)":           true,
-		"# skipped 0":                            false,
-		"test result: ok. 3 passed; 0 ignored":   false,
-		"test unknown_fields_are_ignored ... ok": false,
-	} {
-		if _, got := skipIn(line); got != want {
-			t.Errorf("%q: got %v", line, got)
-		}
+func TestListOfSkipsCanGoToAFile(t *testing.T) {
+	t.Setenv(addressVariable, "unused")
+	var out bytes.Buffer
+	r := newRunner(&out)
+	r.skipFile, r.closing = filepath.Join(t.TempDir(), "skips"), "next"
+	if err := r.run(t.Context(), named([]string{"skips"})); err != nil {
+		t.Fatal(err)
+	}
+	_, end, _ := strings.Cut(out.String(), "\n\n")
+	if want := "7 tests\n1 skipped: see " + r.skipFile + "\nnext\nparts: 1 passed, 0 failed\n"; end != want {
+		t.Errorf("got\n%swant\n%s", end, want)
+	}
+	if text, err := os.ReadFile(r.skipFile); string(text) != "some\n" {
+		t.Errorf("the file has %q, %v", text, err)
 	}
 }
 
 func TestNoParts(t *testing.T) {
 	if err := (&runner{}).run(t.Context(), nil); err == nil {
 		t.Error("a run without tasks counts as passed")
-	}
-}
-
-// The tasks of languages are run for those that were changed, and the last line names the others.
-func TestLanguages(t *testing.T) {
-	before := languages.Table
-	t.Cleanup(func() { languages.Table = before })
-	languages.Table = []languages.Language{
-		{Name: languages.Go}, {Name: "same"}, {Name: "new"}, {Name: "absent", Tools: []languages.Tool{{Name: "tool-of-nobody"}}},
-	}
-	root := t.TempDir()
-	git := func(args ...string) {
-		t.Helper()
-		settings := []string{"-C", root, "-c", "user.name=n", "-c", "user.email=n@example.com", "-c", "commit.gpgsign=false"}
-		if out, err := exec.Command("git", append(settings, args...)...).CombinedOutput(); err != nil {
-			t.Fatalf("git %v: %v\n%s", args, err, out)
-		}
-	}
-	for _, name := range []string{"generated/new", "sdk-templates/absent"} {
-		if err := os.MkdirAll(filepath.Join(root, name), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(root, name, "file"), nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	check := func(name, ci, wantChosen, wantLeft, fails string) {
-		t.Helper()
-		t.Setenv("CI", ci)
-		chosen, left, err := choose(t.Context(), root)
-		if strings.Join(chosen, " ") != wantChosen || strings.Join(left, ", ") != wantLeft || (err == nil) != (fails == "") ||
-			err != nil && !strings.Contains(err.Error(), fails) {
-			t.Errorf("%s: %q, %q, %v", name, chosen, left, err)
-		}
-	}
-	check("without history", "", "go same new", "absent: tool-of-nobody not found", "")
-	git("init", "-q", "-b", "main")
-	git("commit", "-q", "--allow-empty", "-m", "one")
-	git("commit", "-q", "--allow-empty", "-m", "two")
-	check("with history", "", "go new", "same: not changed, absent: tool-of-nobody not found", "")
-	check("in CI", "true", "", "", "absent: tool-of-nobody not found")
-
-	if got := expand([]string{"a", "sdk:*", "b"}, []string{"go", "x", "y"}); !slices.Equal(got, []string{"a", "sdk:x", "sdk:y", "b"}) {
-		t.Error(got)
-	}
-	const want = "x: not changed, y: z not found; run ./task test:x test:y"
-	if got := leftOut([]string{"x: not changed", "y: z not found"}); got != want {
-		t.Error(got)
 	}
 }

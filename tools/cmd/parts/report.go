@@ -8,17 +8,18 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 )
-
-// reportVariable names a file that joins several runs into one: each continues the report that it finds there.
-const reportVariable = "FITZ_TEST_REPORT"
 
 // result is the outcome of one task.
 type result struct {
-	Task    string   // empty for the skips of a whole run
-	Failure string   // empty if it passed
-	Details []string // of a failure: commands that repeat single tests, and skips that CI does not allow
-	Skips   []string
+	Task       string
+	Failure    string   // empty if it passed
+	Details    []string // of a failure: commands that repeat single tests, and skips that CI does not allow
+	Skips      []string
+	Summary    []string // lines that the task wants at the end of the run
+	Reused     bool
+	Unfinished bool // it neither passed nor failed before the deadline
 }
 
 type report []result
@@ -58,26 +59,54 @@ func (r report) failures() report {
 	return slices.DeleteFunc(slices.Clone(r), func(one result) bool { return one.Failure == "" })
 }
 
-func (r report) tasks() int {
-	return len(slices.DeleteFunc(slices.Clone(r), func(one result) bool { return one.Task == "" }))
-}
-
-// print lists the skips, and then the failures.
-func (r report) print(w io.Writer) {
-	var skips []string
+func (r report) count(is func(result) bool) (n int) {
 	for _, one := range r {
-		skips = slices.Concat(skips, one.Skips)
-	}
-	skips = slices.Compact(slices.Sorted(slices.Values(skips)))
-	fmt.Fprintf(w, "\n%d skipped\n", len(skips))
-	for _, skip := range skips {
-		fmt.Fprintln(w, " ", skip)
-	}
-	fmt.Fprintf(w, "\n%d failed\n", len(r.failures()))
-	for _, one := range r.failures() {
-		fmt.Fprintf(w, "  ./task %s  # %s\n", one.Task, one.Failure)
-		for _, detail := range one.Details {
-			fmt.Fprintln(w, "   ", detail)
+		if is(one) {
+			n++
 		}
 	}
+	return n
+}
+
+// print lists the skips, or writes them to skipFile, then the failures, and ends with the numbers of tasks.
+func (r report) print(w io.Writer, skipFile, closing string) (err error) {
+	var skips, summary []string
+	for _, one := range r {
+		skips, summary = slices.Concat(skips, one.Skips), slices.Concat(summary, one.Summary)
+	}
+	skips = slices.Compact(slices.Sorted(slices.Values(skips)))
+	fmt.Fprintln(w)
+	if skipFile != "" {
+		err = os.WriteFile(skipFile, []byte(strings.Join(append(skips, ""), "\n")), 0o644)
+		summary = append(summary, fmt.Sprintf("%d skipped: see %s", len(skips), skipFile))
+	} else if len(skips) > 0 {
+		fmt.Fprintf(w, "%d skipped:\n  %s\n\n", len(skips), strings.Join(skips, "\n  "))
+	}
+	failures := r.failures()
+	if len(failures) > 0 {
+		fmt.Fprintln(w, "to repeat what failed:")
+		for _, one := range failures {
+			fmt.Fprintf(w, "  ./task %s  # %s\n", one.Task, one.Failure)
+			for _, detail := range one.Details {
+				fmt.Fprintln(w, "   ", detail)
+			}
+		}
+		fmt.Fprintln(w)
+	}
+	if reused := r.count(func(one result) bool { return one.Reused }); reused > 0 {
+		summary = append(summary, fmt.Sprintf("%d of the passes were reused; ./task test:ci REUSE=false runs every part", reused))
+	}
+	if closing != "" {
+		summary = append(summary, closing)
+	}
+	for _, line := range summary {
+		fmt.Fprintln(w, line)
+	}
+	unfinished := r.count(func(one result) bool { return one.Unfinished })
+	fmt.Fprintf(w, "parts: %d passed, %d failed", len(r)-len(failures)-unfinished, len(failures))
+	if unfinished > 0 {
+		fmt.Fprintf(w, ", %d skipped", unfinished)
+	}
+	fmt.Fprintln(w)
+	return err
 }

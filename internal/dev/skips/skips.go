@@ -1,15 +1,16 @@
-package main
+// Package skips finds the skips in the output of test runners, and lists those that CI accepts.
+package skips
 
 import (
 	"regexp"
 	"strings"
 )
 
-// skipPrefix starts a line in which a task says what it did not run.
-const skipPrefix = "left out: "
+// Prefix starts a line in which a task says what it did not run.
+const Prefix = "left out: "
 
-// foreignSkip matches the lines in which other test runners than gotest report a skip.
-var foreignSkip = regexp.MustCompile(strings.Join([]string{
+// foreign matches the lines in which other test runners than gotest report a skip.
+var foreign = regexp.MustCompile(strings.Join([]string{
 	`^--- SKIP: `,              // go test -v
 	`^ok \d+ .* # (SKIP|TODO)`, // node --test, in TAP format
 	`^﹣ `,                      // node --test, in spec format
@@ -18,14 +19,17 @@ var foreignSkip = regexp.MustCompile(strings.Join([]string{
 	` \[SKIP\]$`,               // xUnit
 }, "|"))
 
-// skipIn returns the skip that a line of output reports, if any.
-func skipIn(line string) (string, bool) {
-	skip, found := strings.CutPrefix(strings.TrimSpace(line), skipPrefix)
-	return skip, found || foreignSkip.MatchString(skip)
+// In returns the skip that a line of output reports, if any.
+func In(line string) (string, bool) {
+	skip, found := strings.CutPrefix(strings.TrimSpace(line), Prefix)
+	return skip, found || foreign.MatchString(skip)
 }
 
-// allowedSkips lists the skips that CI accepts, each with its reason.
-var allowedSkips = regexp.MustCompile(strings.Join([]string{
+// Allowed reports whether CI accepts a skip.
+func Allowed(skip string) bool { return allowed.MatchString(skip) }
+
+// allowed lists the skips that CI accepts, each with its reason.
+var allowed = regexp.MustCompile(strings.Join([]string{
 	// A long test waits for a flag, and names the task that sets it. test:full includes the others.
 	`\btest:(full|long|install|release|connectors)\b`,
 	// These cases cannot run through a follower or over QUIC. conformance:sample runs them on a single broker.

@@ -1,0 +1,55 @@
+package budget
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/fitzwire/fitz/internal/dev/change"
+	"github.com/fitzwire/fitz/internal/dev/taskfile"
+)
+
+const root = "../../.."
+
+// A misspelt or outdated exception would let CI reuse a pass although a file that the part reads has changed.
+func TestBudgetNamesTasksAndFilesThatExist(t *testing.T) {
+	b, err := Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tasks, err := taskfile.Read(os.DirFS(root))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var patterns []string
+	for _, p := range b.Parts {
+		if _, found := tasks.Find(p.Task); !found || p.Minutes <= 0 {
+			t.Errorf("%s is no task, or has no minutes", p.Task)
+		}
+		patterns = slices.Concat(patterns, p.Ignores, p.Reads)
+	}
+	for _, p := range b.Packages {
+		patterns = slices.Concat(patterns, p.Below, p.Ignores, p.Reads)
+	}
+	files, err := change.Files(t.Context(), root, "--cached", "--others")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, pattern := range slices.Compact(slices.Sorted(slices.Values(patterns))) {
+		if !slices.ContainsFunc(files, func(file string) bool { return Matches([]string{pattern}, file) }) {
+			t.Errorf("%s matches no file", pattern)
+		}
+	}
+}
+
+func TestLongestMatchGivesAPackageItsInputs(t *testing.T) {
+	b := Budget{Packages: []Package{
+		{Below: []string{"a/b/"}, Inputs: Inputs{Ignores: []string{"docs/"}, Reads: []string{"*.md"}}},
+		{Below: []string{"a/"}, Inputs: Inputs{Ignores: []string{"docs/"}}},
+	}}
+	for dir, want := range map[string]bool{"a/": false, "a/bc/": false, "a/b/": true, "a/b/c/": true, "new/": true} {
+		if got := b.InputsOf(dir).Has("docs/page.md"); got != want {
+			t.Errorf("%s: %v", dir, got)
+		}
+	}
+}

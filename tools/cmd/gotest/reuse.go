@@ -1,0 +1,151 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/passes"
+	"github.com/fitzwire/fitz/internal/dev/skips"
+)
+
+// reuse finds and records the passes of single packages of the module in the working directory.
+type reuse struct {
+	store   passes.Store
+	machine string
+	before  passes.Snapshot
+	reads   map[string]func(file string) bool // by package
+
+	asked, reused int // packages
+}
+
+func newReuse(ctx context.Context, packages []*testPackage) (*reuse, error) {
+	b, err := budget.Load(".")
+	if err != nil {
+		return nil, err
+	}
+	r := &reuse{reads: map[string]func(string) bool{}}
+	if r.store, err = passes.Open(); err != nil {
+		return nil, err
+	}
+	if r.machine, err = passes.Machine(ctx, b); err != nil {
+		return nil, err
+	}
+	if r.before, err = passes.Take(ctx, ".", r.machine); err != nil {
+		return nil, err
+	}
+	graph, err := loadGraph(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range packages {
+		r.reads[p.importPath] = inputsOf(p, graph, b.InputsOf(p.dir))
+	}
+	return r, nil
+}
+
+// node is a package of this module. Other modules are pinned by go.sum.
+type node struct {
+	ImportPath                         string
+	Module                             struct{ Path string }
+	Imports, TestImports, XTestImports []string
+	EmbedFiles                         []string
+}
+
+func (n node) dir() string { return strings.TrimPrefix(n.ImportPath+"/", n.Module.Path+"/") }
+
+func loadGraph(ctx context.Context) (map[string]node, error) {
+	list := exec.CommandContext(ctx, "go", "list", "-e", "-json=ImportPath,Module,Imports,TestImports,XTestImports,EmbedFiles", "./...")
+	list.Stderr = os.Stderr
+	out, err := list.Output()
+	if err != nil {
+		return nil, fmt.Errorf("go list: %w", err)
+	}
+	graph := map[string]node{}
+	for entries := json.NewDecoder(bytes.NewReader(out)); entries.More(); {
+		var n node
+		if err := entries.Decode(&n); err != nil {
+			return nil, err
+		}
+		graph[n.ImportPath] = n
+	}
+	return graph, nil
+}
+
+// reachesOtherCode lists the imports with which a test can depend on Go files that it does not link: it may build and
+// start a program, or parse source.
+var reachesOtherCode = []string{"os/exec", "go/parser"}
+
+// inputsOf returns the test for the files that can affect a package's tests. What they link always counts, as do the
+// package's own files. The budget decides about the rest. Where it ignores anything, other Go files count only if the tests
+// can reach them.
+func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) func(file string) bool {
+	own := graph[p.importPath]
+	seen, linked, embedded := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for todo := slices.Concat([]string{p.importPath}, own.TestImports, own.XTestImports); len(todo) > 0; todo = todo[1:] {
+		n, isOurs := graph[todo[0]]
+		if isOurs && !seen[todo[0]] {
+			linked[path.Clean(n.dir())] = true
+			for _, file := range n.EmbedFiles {
+				embedded[n.dir()+file] = true
+			}
+			todo = append(todo, n.Imports...)
+		}
+		seen[todo[0]] = true
+	}
+	reachesAll := len(declared.Ignores) == 0 || slices.ContainsFunc(reachesOtherCode, func(name string) bool { return seen[name] })
+	return func(file string) bool {
+		isGo := strings.HasSuffix(file, ".go")
+		switch {
+		case path.Dir(file) == path.Clean(p.dir), strings.HasPrefix(file, p.dir+"testdata/"), embedded[file]:
+			return true
+		case isGo && linked[path.Dir(file)] && !strings.HasSuffix(file, "_test.go"):
+			return true
+		case isGo && !reachesAll:
+			return budget.Matches(declared.Reads, file)
+		}
+		return declared.Has(file)
+	}
+}
+
+// name identifies what a call runs of one package.
+func name(c call, pkg string) string { return fmt.Sprintf("%s %q %q", pkg, c.flags, c.tests[pkg]) }
+
+// without returns the call's packages that have no pass, and prints the others with their skips.
+func (r *reuse) without(out io.Writer, c call) (left []string) {
+	for _, pkg := range c.packages {
+		r.asked++
+		pass, found := r.store.Find(r.before.Key(name(c, pkg), r.reads[pkg]))
+		if !found {
+			left = append(left, pkg)
+			continue
+		}
+		r.reused++
+		fmt.Fprintf(out, "ok  \t%s\t(reused)\n", pkg)
+		for _, skip := range pass.Skips {
+			fmt.Fprintln(out, skips.Prefix+skip)
+		}
+	}
+	return left
+}
+
+// record saves a package's pass at once, so that it lasts even if the run is stopped later.
+func (r *reuse) record(ctx context.Context, out io.Writer, c call, pkg string, skipped []string) {
+	after, err := passes.Take(ctx, ".", r.machine)
+	if err == nil {
+		what, reads := name(c, pkg), r.reads[pkg]
+		err = r.store.Save(pkg, r.before.Key(what, reads), after.Key(what, reads), passes.Pass{At: time.Now(), Skips: skipped})
+	}
+	if err != nil {
+		fmt.Fprintf(out, "note: the pass of %s was not recorded: %v\n", pkg, err)
+	}
+}

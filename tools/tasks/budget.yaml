@@ -1,0 +1,152 @@
+# What CI runs, which files cannot affect each part, and what compiling and testing may cost.
+# docs/development/testing-contract.md explains it. Raise a limit in a commit of its own, with the reason.
+
+# Names for lists of files. A pattern is a file, a directory with a trailing slash, or * and the end of a name.
+groups:
+  docs: [docs/, README.md, CHANGELOG.md, CONTRIBUTING.md, SECURITY.md]
+  ci: [.ci/, tools/tasks/budget.yaml] # their effect on a part is in its variables and its list of files
+  go-tests: ["*_test.go"]
+  typescript: [sdk-templates/typescript/, generated/typescript/]
+  python: [sdk-templates/python/, generated/python/]
+  rust: [sdk-templates/rust/, generated/rust/]
+  dotnet: [sdk-templates/dotnet/, generated/dotnet/]
+  sdks: [sdk-templates/typescript/, sdk-templates/python/, sdk-templates/rust/, sdk-templates/dotnet/,
+    generated/typescript/, generated/python/, generated/rust/, generated/dotnet/]
+
+# Inputs of every part, besides the toolchains' versions: variables whose names start like these, and programs.
+variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
+programs: [age, cc, chromium, fish, git, groff, ip, luacheck, mandoc, micromamba, mosquitto, nft, openssl, promtool,
+  redis-server, shellcheck, systemd-analyze, tshark, zsh]
+
+# The parts of ./task test:ci. On a new machine they start in this order, two at a time.
+#   minutes  its time on two cores with Go's build cache filled; a part starts only if that much is left
+#   ignores  groups and patterns that cannot affect it; every other file counts
+#   reads    exceptions from ignores
+#   holds    what it needs for itself: both cores, or a folder that it writes
+#   always   its pass is never reused
+parts:
+  - {task: "test:upgrade", minutes: 2, always: true, holds: [cores]}
+  - {task: "check:shell", minutes: 0.1}
+  - {task: "check:drift", minutes: 0.3, holds: [page]}
+  - {task: "check:selftest:spec", minutes: 0.3}
+  - {task: "conformance:coverage", minutes: 0.2}
+  - {task: "docs", minutes: 1}
+  - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
+  - {task: "check:compat", minutes: 3, holds: [dotnet], ignores: [docs, ci]}
+  - {task: "test:slow", minutes: 2, holds: [cores]}
+  - {task: "test:programs", minutes: 10, holds: [cores]}
+  - {task: "test:race", minutes: 8, holds: [cores]}
+
+  - {task: "unit:typescript", minutes: 2, ignores: &not-typescript [docs, ci, go-tests, python, rust, dotnet]}
+  - {task: "check:sdk:typescript", minutes: 1, ignores: *not-typescript}
+  - {task: "conformance:sdk:typescript", minutes: 1.5, holds: [conformance], ignores: *not-typescript}
+  - {task: "guides:typescript", minutes: 0.3, ignores: *not-typescript, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
+  - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
+  - {task: "page:test", minutes: 1, holds: [page], ignores: *not-typescript}
+
+  - {task: "unit:python", minutes: 4, ignores: &not-python [docs, ci, go-tests, typescript, rust, dotnet]}
+  - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
+  - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
+  - {task: "guides:python", minutes: 0.3, ignores: *not-python, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "test:django", minutes: 1, ignores: *not-python}
+
+  - {task: "unit:rust", minutes: 4, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}
+  - {task: "check:sdk:rust", minutes: 1, ignores: *not-rust}
+  - {task: "conformance:sdk:rust", minutes: 1.5, holds: [conformance], ignores: *not-rust}
+  - {task: "guides:rust", minutes: 0.3, ignores: *not-rust, reads: [docs/guides/, internal/dev/doctest/]}
+
+  - {task: "unit:dotnet", minutes: 4, holds: [dotnet], ignores: &not-dotnet [docs, ci, go-tests, typescript, python, rust]}
+  - {task: "check:sdk:dotnet", minutes: 1, holds: [dotnet], ignores: *not-dotnet}
+  - {task: "conformance:sdk:dotnet", minutes: 1.5, holds: [conformance], ignores: *not-dotnet}
+  - {task: "guides:dotnet", minutes: 0.3, ignores: *not-dotnet, reads: [docs/guides/, internal/dev/doctest/]}
+
+  - {task: "conformance:bodies", minutes: 0.5, holds: [conformance], ignores: &not-go [docs, ci, go-tests, sdks]}
+  - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}
+  - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
+  - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
+  - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
+  - {task: "fleet:small", minutes: 0.5, ignores: [docs, ci, go-tests]}
+  - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
+  - {task: "check:platforms:short", minutes: 2, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
+  - {task: "check:connectors", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/connect/]}
+  - {task: "check:peers", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/peers/]}
+  - {task: "check:adapters", minutes: 0.5, holds: [cores], ignores: *not-go, reads: [sdk-templates/go/adapters/]}
+  - {task: "test:adapters", minutes: 0.5, ignores: *not-go, reads: [sdk-templates/go/adapters/]}
+  - {task: "test:connectors:ci", minutes: 1.5, ignores: *not-go, reads: [tools/connect/, "*/connectors.md"]}
+  - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [tools/peers/]}
+
+# test:slow, test:programs and test:race also reuse the passes of single Go packages. The code that a package's tests
+# link always counts, as do its own files. Here is what else they ignore; the longest match decides, and without one
+# they ignore nothing.
+packages:
+  - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, tools/internal/, tools/cmd/fleet/,
+      tools/cmd/soak/, tools/cmd/fuzzall/]
+    ignores: *not-go
+    reads: [docs/reference/logs.md]
+  - {below: [broker/cmd/fitzd/], ignores: *not-go, reads: [docs/operating/certificates.md, docs/operating/vault.md]}
+  - {below: [broker/config/], ignores: *not-go, reads: [docs/reference/commands/]}
+  - {below: [broker/store/], ignores: *not-go, reads: [docs/development/change-a-layout.md]}
+  - below: [broker/internal/e2e/, broker/lease/, broker/stream/, generated/go/wire/, sdk-templates/go/driver/,
+      sdk-templates/go/runtime/pattern/, tools/internal/cli/decode/]
+    ignores: *not-go
+    reads: [docs/protocol/, docs/conformance/]
+  - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
+  - {below: [tools/cmd/fitz-up/], ignores: [docs, ci, go-tests]}
+  - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
+  - {below: [conformance/], ignores: [docs, ci, sdks], reads: &suite [docs/protocol/, docs/conformance/, "*/conformance.md"]}
+  - {below: [conformance/cmd/, conformance/coverage/], ignores: [docs, ci], reads: *suite}
+
+# What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
+# 5 MB, unless it is listed as large.
+objects:
+  megabytes: 1
+  large: []
+
+# The unit tests that ./task test leaves to test:slow. Any other must cost less CPU time than compiling net/http.
+slow:
+  broker/cmd/fitzd:
+    - TestBrokerServesWhatTheSecretStoreHoldsAndReportsAnOutage
+    - TestFitzdHasNoSymbolOfTheControlPort
+    - TestOneCPUGetsASecondProcessorWhileTheStoreWorks
+  broker/families:
+    - TestImportHoldsItsFilesUntilRowsNameThem
+    - TestImportIsWholeOrAbsentAfterAPowerCut
+  broker/internal/datafixture:
+    - TestClusterFixturesOpenWhole
+    - TestFixturesOpenWhole
+  broker/internal/e2e:
+    - TestAdmissionIsCounted
+    - TestAnnouncedMessagesCostNothing
+    - TestFleetComesBack
+    - TestSiege
+    - TestSiegeOfTokens
+  broker/lease:
+    - TestPinnedBytesMatchTheHeap
+  broker/schedule:
+    - TestPowerCutsLoseAndDoubleNoJob
+  broker/transport/quic:
+    - TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried
+    - TestConnectionWithoutAStreamIsClosed
+    - TestSilentLossKeepsLeasesAndACloseFreesThem
+  codegen:
+    - TestDocumentationIsLiteral
+    - TestGenerateIsDeterministic
+    - TestMethodsThatCannotBeGenerated
+  codegen/internal/breaking:
+    - TestBreakingChangesAreFound
+    - TestEveryKeyIsComparedOrHarmless
+    - TestVerdictAgreesWithCodecs
+  conformance/oracle:
+    - TestEveryFieldIsShown
+    - TestEveryPresence
+    - TestVectorsAreDeterministic
+    - TestVectorsAreWhole
+  conformance/vectors:
+    - TestGoByteByByte
+    - TestGoCut
+    - TestGoPairs
+  internal/cron:
+    - TestYearInTenZonesAgreesWithCronsim
+  sdk-templates/go/package/tests:
+    - TestNoCrosstalkMany
