@@ -154,6 +154,7 @@ clauses:
   CL-26: {proof: [{test: broker/cluster TestCatchUpIsSentOnce}, {test: broker/cluster TestCatchUpIsSentOnceAfterAMinuteOfCongestion}, {test: broker/cluster TestCatchUpIsSentOnceAcrossAHandover}, {test: broker/cluster/replica TestBacklogIsAppliedInSmallWrites}]}
   CL-27: {proof: [{test: broker/cluster TestClusterFormsAndRelaysWithSlowDNS}, {test: broker/cluster TestClusterReconnectsWithoutDNS}, {test: broker/cluster TestClusterRestartsWithoutDNS}, {test: broker/cluster TestNewAddressesReplaceTheStoredOnes}, {test: broker/cluster TestNodesThatSwapAddressesWaitForDNS}]}
   CL-28: {proof: [{test: tools/internal/e2e/quictest TestFollowerRelaysStreamsWithTheClientKey}, {test: broker/cluster/link TestQUICIsRelayedOnlyToALeaderThatChecksIt}]}
+  CL-29: {proof: [{test: broker/cluster TestNodeWithAnOlderFormatIsToldWhy}, {test: broker/cluster TestUnlistedNodeWaitsAndEveryNodeSaysWhy}, {test: broker/cluster TestOnlyTheLeaderRejectsAnUnlistedOlderNodeAndOnlyOnce}, {test: broker/cluster TestStrangersCannotHideARefusedMember}]}
   # commit.md
   X-01: {proof: [{scenario: commit/COMMIT-PARTS}, {test: broker/commit TestAllOrNothing}, {test: broker/commit TestPowerCutLeavesEachCommitWholeOrAbsent}, {test: broker/commit TestFullDiskLetsACommitRemove}]}
   X-02: {proof: [{scenario: commit/COMMIT-PARTS}, {scenario: commit/COMMIT-DENIED}, {test: broker/commit TestAllOrNothing}]}

@@ -35,14 +35,17 @@ func (n *Node) every(interval time.Duration, f func()) {
 	}
 }
 
-// compare acts on the differences between the nodes' clocks and settings, and logs each change.
+// compare acts on the differences between the nodes' clocks and settings, and logs each change. It also logs
+// the nodes that are not admitted.
 func (n *Node) compare() {
 	var known []agreement.Difference
+	var unlisted []string
 	paused := false
 	n.every(reportEvery, func() {
 		n.observeMembers()
+		n.mesh.refusals.expire(time.Now(), append(n.mesh.Peers(), replica.Report{Name: n.config.Node}))
 		n.replica.SetSkewed(n.agreement.Skewed())
-		known = n.logDifferences(known)
+		known, unlisted = n.logDifferences(known), n.logUnlisted(unlisted)
 		serving := n.currentView().lifetime != nil
 		if now := n.agreement.Outvoted(); serving && now != paused {
 			if paused = now; paused {

@@ -52,6 +52,7 @@ func TestFramesArePinned(t *testing.T) {
 	pin("itemReport with an older format", link.Control, itemReport, &replica.Report{
 		Name: "a", ID: 1, Names: names, Format: 6, OldestFormat: 5,
 	}, nil)
+	pin("itemReport with the agreed names", link.Control, itemReport, &replica.Report{Name: "a", ID: 1, Names: names, Wanted: names}, nil)
 	f.RequireConstants("item")
 	f.RequireFields(replica.Report{}, replica.Files{}, agreement.Report{})
 }

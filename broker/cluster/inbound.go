@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,11 +35,19 @@ func (m *mesh) serveNode(nc net.Conn) {
 	c, hello, err := link.Accept(nc, m.tlsConfig())
 	if err == nil && hello.Kind == link.Control {
 		var in *inbound
-		in, err = m.admit(hello)
+		v := m.refusals.deliver(hello.Process)
+		if v.reason == "" {
+			in, err = m.admit(hello)
+		} else {
+			err = reject("%s", v.reason)
+		}
 		stop()
 		m.handshakes.end(nc)
 		if err = c.Reply(err); in != nil {
-			m.serveControl(c, hello, in)
+			m.refusals.remove(hello.From, hostOf(nc.RemoteAddr()), false)
+			err = cmp.Or(err, m.serveControl(c, hello, in))
+		} else if v.once && v.reason != "" {
+			return // logUnlisted has logged it
 		}
 	} else {
 		stop()
@@ -48,14 +57,7 @@ func (m *mesh) serveNode(nc net.Conn) {
 		}
 	}
 	if err != nil && !transport.PeerClosed(err) && m.ctx.Err() == nil { // a probe of the port just closes
-		m.refuse(nc.RemoteAddr(), err)
-	}
-}
-
-func (m *mesh) refuse(remote net.Addr, why error) {
-	m.metrics.LinkRefusalsTotal.Inc()
-	if m.refusalLog.mayLog(why.Error()) {
-		m.log.Warn("node connection rejected", "remote", remote, "error", why)
+		m.refuse(nc.RemoteAddr(), hello, err)
 	}
 }
 
@@ -113,7 +115,7 @@ func (m *mesh) claim(hello link.Hello) (in *inbound, heard time.Time, err error)
 	p := m.peers[hello.From]
 	switch {
 	case p == nil && len(m.peers) >= bounds.ClusterPeersMax:
-		return nil, heard, errors.New("cluster_peers_max is reached")
+		return nil, heard, errPeersMax
 	case p == nil:
 		p = m.add(hello.From, "")
 	case p.in != nil && p.in.process != hello.Process:
@@ -131,13 +133,15 @@ func (m *mesh) claim(hello link.Hello) (in *inbound, heard time.Time, err error)
 	return in, heard, nil
 }
 
-func (m *mesh) serveControl(c *link.Conn, hello link.Hello, in *inbound) {
-	m.receive(c, hello, in)
+// serveControl returns the rejection that has ended the connection, if one has.
+func (m *mesh) serveControl(c *link.Conn, hello link.Hello, in *inbound) error {
+	rejection := m.receive(c, hello, in)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if p := m.peers[hello.From]; p != nil && p.in == in {
 		p.in = nil
 	}
+	return rejection
 }
 
 // serveOther serves a connection that needs its node's control connection.
@@ -165,7 +169,7 @@ func (m *mesh) serveOther(c *link.Conn, hello link.Hello) {
 		return
 	}
 	if hello.Kind == link.Appends {
-		m.receive(c, hello, in)
+		_ = m.receive(c, hello, in) // the node's next control connection is rejected and logged
 		return
 	}
 	ctx, done := context.WithCancel(in.ctx)
@@ -178,7 +182,8 @@ func (m *mesh) serveOther(c *link.Conn, hello link.Hello) {
 }
 
 // receive reads a control or appends connection until it fails, and then closes all of that peer's.
-func (m *mesh) receive(c *link.Conn, hello link.Hello, in *inbound) {
+// It returns an error only if it has rejected a report, which also rejects the later hellos of that process.
+func (m *mesh) receive(c *link.Conn, hello link.Hello, in *inbound) error {
 	defer in.end()
 	c.CloseWith(in.ctx)
 	m.running.Go(func() { c.Pulse(in.ctx) })
@@ -188,18 +193,25 @@ func (m *mesh) receive(c *link.Conn, hello link.Hello, in *inbound) {
 		case message != nil:
 			m.replica.Receive(hello.ID, *message)
 		case report != nil:
-			err = m.noteReport(in, *report)
+			err = m.noteReport(in, *report, hello.Version)
+		}
+		if errors.As(err, new(*link.Rejection)) {
+			m.refusals.schedule(verdict{process: hello.Process, reason: err.Error()})
+			return err
 		}
 		if err != nil {
 			m.logMalformed(hello, in, err)
-			return
+			return nil
 		}
 	}
 }
 
 // logMalformed logs the error that has ended a peer's connection, unless the connection was merely lost.
 func (m *mesh) logMalformed(hello link.Hello, in *inbound, err error) {
-	if lost := errors.As(err, new(net.Error)) || transport.PeerClosed(err); !lost && in.ctx.Err() == nil {
+	if lost := errors.As(err, new(net.Error)) || transport.PeerClosed(err); lost || in.ctx.Err() != nil {
+		return
+	}
+	if m.refusalLog.mayLog(hello.From + err.Error()) {
 		m.log.Warn("node connection closed", "node", hello.From, "error", err)
 	}
 }
@@ -232,14 +244,17 @@ func readReport(from io.Reader, hello link.Hello) (*replica.Report, error) {
 		return nil, err
 	}
 	if r.Name != hello.From || r.ID != hello.ID || len(r.Names) > bounds.ClusterNodesMax ||
-		len(r.Replicating) > bounds.ClusterPeersMax || !slices.Contains(r.Names, r.Name) {
-		return nil, errors.New("a report contradicts its hello, or exceeds cluster_nodes_max")
+		max(len(r.Replicating), len(r.Wanted)) > bounds.ClusterPeersMax || !slices.Contains(r.Names, r.Name) {
+		return nil, reject("the report of node %q contradicts its hello, or exceeds cluster_nodes_max", hello.From)
 	}
 	return &r, nil
 }
 
-func (m *mesh) noteReport(in *inbound, r replica.Report) error {
+func (m *mesh) noteReport(in *inbound, r replica.Report, version string) error {
 	if err := m.checkCluster(r.Name, r.ID, r.Cluster); err != nil {
+		return errors.New(err.Error()) // no verdict: each hello is checked for this, and a list can change
+	}
+	if err := m.checkFormat(r, version); err != nil {
 		return err
 	}
 	m.mu.Lock()

@@ -23,7 +23,10 @@ type mesh struct {
 	*Node
 	process    uint64 // link.Hello.Process
 	handshakes handshakes
+	refusals   refusals
 	refusalLog logLimit
+	memberLog  logLimit      // for configured nodes, so that strangers cannot use it up
+	waitLog    logLimit      // for nodes that are not admitted
 	dialling   chan struct{} // a semaphore for relays
 	book       *addressBook
 
@@ -204,7 +207,7 @@ func (m *mesh) dial(ctx context.Context, name, address string, kind link.Kind, c
 	self := m.replica.Report()
 	return link.Open(ctx, nc, m.tlsConfig(), link.Hello{
 		Kind: kind, From: self.Name, To: name, ID: self.ID, Cluster: self.Cluster, Process: m.process,
-		Address: m.address(), Version: m.version, Client: client,
+		Address: m.address(), Version: m.version, Client: client, ReadsWanted: kind == link.Control && !m.options.OlderHello,
 	})
 }
 

@@ -46,6 +46,8 @@ type Options struct {
 	Clock   clock.Clock
 	Network Network
 	Format  int
+	// OlderHello makes the node greet as release 0.3.0 does, in tests.
+	OlderHello bool
 }
 
 // Node is a running node.

@@ -273,6 +273,9 @@ func (w *world) expectRejection(n *node, want string) {
 		w.Error("the node was not rejected")
 	}
 	w.kill(n)
+	if !leader.shows(n.name, want) {
+		w.Errorf("the leader shows %+v", leader.Describe().Refusals)
+	}
 	if after := leader.Describe(); after.Term != before.Term || after.Commit != before.Commit {
 		w.Errorf("the cluster has changed from %+v to %+v", before, after)
 	}

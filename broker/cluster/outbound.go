@@ -44,6 +44,7 @@ type outbound struct {
 // keepConnected runs until the node stops, or until a peer that is not listed is gone.
 func (m *mesh) keepConnected(p *peer) {
 	logged := ""
+	var rejections logLimit
 	var lookups [2]lookup // of the announced address, and of the listed one
 	for attempt, pause := 0, redialFirst; m.ctx.Err() == nil; attempt++ {
 		address, known := m.addressOf(p, attempt)
@@ -57,8 +58,12 @@ func (m *mesh) keepConnected(p *peer) {
 		connected, err := m.connect(p, address, l)
 		m.noteRejection(p, err)
 		// While a node is down, only the first error is logged, and each new rejection.
-		rejected := errors.As(err, new(*link.Rejection))
-		if m.ctx.Err() == nil && (connected || logged == "" || rejected && logged != err.Error()) {
+		news := connected || logged == ""
+		if keepsOut(err) {
+			m.refusals.add(refusal{node: p.name, outbound: true, listed: p.listed != "", reason: err.Error(), at: time.Now()})
+			news = logged != err.Error() && rejections.mayLog(err.Error()) // two addresses may alternate two reasons
+		}
+		if m.ctx.Err() == nil && news {
 			m.log.Warn("node unreachable", "node", p.name, "address", address, "error", err)
 			logged = err.Error()
 		}
@@ -136,6 +141,7 @@ func (m *mesh) connect(p *peer, address string, l *lookup) (connected bool, err 
 	m.setOutbound(p, out)
 	defer m.setOutbound(p, nil)
 	m.noteRejection(p, nil)
+	m.refusals.remove(p.name, "", true)
 	m.book.remember(p.name, address, resolved)
 	m.log.Info("node connected", "node", p.name, "address", address)
 	fail(m.send(ctx, appends, out.appends, link.KeepAlive, func(w *bufio.Writer) error { return w.WriteByte(itemKeepAlive) }))

@@ -50,6 +50,8 @@ func (n *Node) whyJoining(s replica.Status) string {
 		return name != s.Name && !slices.ContainsFunc(peers, func(p replica.Report) bool { return p.Name == name })
 	}
 	switch {
+	case slices.Contains(n.unlisted(s), s.Name):
+		return "this node has no vote yet: " + unlistedReason(s.Name)
 	case s.Cluster != 0 || slices.ContainsFunc(peers, func(p replica.Report) bool { return p.Cluster != 0 }):
 		return "this node has no vote yet"
 	case slices.ContainsFunc(s.Names, unheard):

@@ -53,6 +53,7 @@ type node struct {
 	names  []string // its list
 	listed string   // the name whose addresses it has, usually its own
 	format int
+	older  bool // it greets as release 0.3.0 does
 	disk   *disk
 	host   *host
 	clock  *skewedClock
@@ -157,7 +158,7 @@ func (w *world) tryStart(n *node) error {
 		log = slog.New(slog.NewTextHandler(io.MultiWriter(os.Stdout, n.log), nil)).With("at", n.listed)
 	}
 	n.Node, err = cluster.Start(background, cluster.Options{
-		Config: c, Engine: n.disk, Clock: n.clock, Network: n.host, Log: log, Format: n.format,
+		Config: c, Engine: n.disk, Clock: n.clock, Network: n.host, Log: log, Format: n.format, OlderHello: n.older,
 		Broker: options,
 		Fail: func(err error) {
 			w.Errorf("node %s failed: %v", n.name, err)

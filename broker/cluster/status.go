@@ -72,7 +72,7 @@ func (n *Node) Describe() adminapi.Cluster {
 	c := adminapi.Cluster{
 		ID: hexID(s.Cluster), Node: s.Name, State: n.state(s), Leader: n.nameOf(leader),
 		Term: s.Term, Commit: s.Commit, Applied: s.Applied, Format: s.DataFormat, Nodes: n.describeNodes(s, leader),
-		Differences: n.differences(), RetentionPaused: n.retentionPaused(leader),
+		Differences: n.differences(), RetentionPaused: n.retentionPaused(leader), Refusals: n.describeRefusals(s),
 	}
 	voters, reachable := countVoters(c.Nodes)
 	c.Quorum = reachable > voters/2

@@ -164,7 +164,7 @@ func Accept(nc net.Conn, config *tls.Config) (*Conn, Hello, error) {
 	c := newConn(nc, secure)
 	_ = nc.SetDeadline(time.Now().Add(Silence)) // on a closed connection the read fails too
 	hello, err := readHello(c.In)
-	if errors.Is(err, errSpeaksTLS) || errors.As(err, new(tls.RecordHeaderError)) {
+	if errors.Is(err, ErrSpeaksTLS) || errors.As(err, new(tls.RecordHeaderError)) {
 		_ = WriteJSON(nc, reply{Rejected: "it requires TLS; all nodes need the same cluster.tls"}) // a node with TLS sees only that this is none
 		_, _ = io.Copy(io.Discard, io.LimitReader(nc, bounds.ClusterMessageBytesMax))              // closing with unread bytes could discard it
 	}

@@ -45,6 +45,7 @@ func TestFramesArePinned(t *testing.T) {
 }
 
 func pinHandshakes(t *testing.T, f *golden.Frames) {
+	const readsWanted = "control that reads the agreed names"
 	for _, c := range []struct {
 		name   string
 		kind   Kind
@@ -67,10 +68,11 @@ func pinHandshakes(t *testing.T, f *golden.Frames) {
 		}}, nil},
 		{"rejected", Control, nil, &Rejection{"another cluster"}},
 		{"busy", Control, nil, errors.New("try again")},
+		{readsWanted, Control, nil, nil},
 	} {
 		hello := Hello{
 			Kind: c.kind, From: "a", To: "b", ID: 1<<63 - 1, Cluster: 2, Process: 3,
-			Address: "a.example:4193", Version: "1.2.3", Client: c.client,
+			Address: "a.example:4193", Version: "1.2.3", Client: c.client, ReadsWanted: c.name == readsWanted,
 		}
 		dialler := record(nil)
 		_, _ = Open(t.Context(), dialler, nil, hello) // it gets no reply

@@ -51,6 +51,8 @@ type Hello struct {
 	Address string  `json:"address"` // at which the sender can be reached
 	Version string  `json:"version"` // of its program
 	Client  *Client `json:"client,omitempty"`
+	// ReadsWanted means that the sender learns from the leader's report why it is not added. Releases up to 0.3.0 do not.
+	ReadsWanted bool `json:"reads_wanted,omitempty"`
 }
 
 // Client describes the connection that a relay carries.
@@ -175,7 +177,8 @@ func ReadJSON(from io.Reader, value any) error {
 // tlsHandshake is the first byte of a TLS connection.
 const tlsHandshake = 0x16
 
-var errSpeaksTLS = errors.New("it uses TLS, and this node has no cluster.tls")
+// ErrSpeaksTLS is the error of Accept without a TLS configuration, if the other node has one.
+var ErrSpeaksTLS = errors.New("it uses TLS, and this node has no cluster.tls")
 
 func readHello(from io.Reader) (h Hello, err error) {
 	var first [len(greeting)]byte
@@ -183,7 +186,7 @@ func readHello(from io.Reader) (h Hello, err error) {
 	case err != nil:
 		return h, err
 	case first[0] == tlsHandshake:
-		return h, errSpeaksTLS
+		return h, ErrSpeaksTLS
 	case string(first[:]) != greeting:
 		return h, errors.New("it is not a node; clients connect to another port")
 	}

@@ -35,6 +35,7 @@ type Report struct {
 	// Only a leader sets these.
 	Blocked     bool     `json:"blocked,omitempty"`     // it does not serve; in release 0.2.0, only if an operator must act
 	Replicating []uint64 `json:"replicating,omitempty"` // the members that take its entries
+	Wanted      []string `json:"wanted,omitempty"`      // the names that may be members; releases up to 0.3.0 send none
 }
 
 // serves reports whether the node's program can serve data of a format.
@@ -89,7 +90,7 @@ func (r *Replica) report() Report {
 		Name: r.Name, ID: r.id, Cluster: r.cluster, Names: r.Names, Format: r.Format, OldestFormat: r.OldestFormat,
 		Applied: r.state.applied.index,
 		Free:    r.health.free, Total: r.health.total, Low: r.low(), Unfit: r.unfit(), Files: r.Files(),
-		Blocked: r.blocked(), Replicating: r.replicating(), Skewed: r.health.skewed,
+		Blocked: r.blocked(), Replicating: r.replicating(), Skewed: r.health.skewed, Wanted: r.lead.wanted,
 	}
 }
 

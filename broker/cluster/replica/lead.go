@@ -35,6 +35,7 @@ type leadership struct {
 	fetching int  // rounds in which it could not serve for lack of files
 	// promoteAt has the commit index at which each learner's log first caught up.
 	promoteAt map[uint64]uint64
+	wanted    []string // the last result of agreedNames
 }
 
 func (r *Replica) leads() bool { return r.leader == r.id }

@@ -24,6 +24,7 @@ func (r *Replica) reconcile() {
 		return
 	}
 	names := r.agreedNames()
+	r.lead.wanted = names
 	if !slices.Contains(names, r.Name) {
 		r.resignTo(func(p Report) bool { return slices.Contains(names, p.Name) })
 		return
@@ -168,6 +169,13 @@ func (r *Replica) Excludes(id uint64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.members.Voters) > 0 && r.members.Names[id] == ""
+}
+
+// DataFormat returns the cluster's data format, or 0 if this node has not joined.
+func (r *Replica) DataFormat() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.members.Format
 }
 
 // Member is a node that Raft knows.

@@ -31,6 +31,9 @@ func Cluster(c adminapi.Cluster) []string {
 	if c.NotReady != "" {
 		lines = append(lines, fmt.Sprintf("node %s is not ready: %s", display.Text(c.Node), display.Text(c.NotReady)))
 	}
+	for _, r := range c.Refusals {
+		lines = append(lines, "warning: "+display.Text(r.Message))
+	}
 	for _, d := range c.Differences {
 		lines = append(lines, "warning: "+display.Text(d.Message))
 	}
