@@ -652,7 +652,7 @@ clauses:
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
   ST-40: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNothingRunsInAFrozenFamily}, {test: broker/families TestFreezeWaitsUntilNoClientTrustsALease}, {test: broker/families TestAcknowledgedWritesOutlastFreezesUnderLoad}, {test: broker/families TestClusterWithAnOlderNodeRejectsEveryChange}]}
-  ST-41: {proof: [{test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
+  ST-41: {proof: [{test: broker/families TestFamilyWithoutRowsIsImportedAndThawed}, {test: broker/families TestImportWithoutRowsSurvivesAPowerCut}, {test: broker/families TestFrozenFamilyTurnsItsClientsAwayUntilItIsThawed}, {test: broker/families TestNewLeaderHasTheQueuesOfAnImportedFamily}]}
   ST-42: {proof: [{test: broker/families TestFamilyMovesBesideAnotherWithTheSameIDs}]}
   ST-43: {proof: [{test: broker/families TestImportIsWholeOrAbsentAfterAPowerCut}, {test: broker/families TestUnfinishedImportIsInNoBackup}, {test: tools/internal/e2e/clustertest TestFamilyMovesBetweenClustersUnderLoad}]}
   ST-44: {proof: [{test: broker/families TestBadImportChangesNothing}, {test: broker/families TestImportThatDoesNotFitChangesNothing}]}

@@ -44,7 +44,7 @@ func (o Options) familyChange(change func(family uint32) error) http.HandlerFunc
 			q.wrong.refuse(w)
 			return
 		}
-		o.answerFamily(w, r, family, change(family))
+		o.answerFamily(w, r, family, change(family), false)
 	}
 }
 
@@ -55,7 +55,7 @@ func (o Options) thawFamily(w http.ResponseWriter, r *http.Request) {
 		q.wrong.refuse(w)
 		return
 	}
-	o.answerFamily(w, r, family, o.Families.Manager.Thaw(family, empty))
+	o.answerFamily(w, r, family, o.Families.Manager.Thaw(family, empty), false)
 }
 
 func (o Options) exportFamily(w http.ResponseWriter, r *http.Request) {
@@ -80,18 +80,21 @@ func (o Options) importFamily(w http.ResponseWriter, r *http.Request) {
 		q.wrong.refuse(w)
 		return
 	}
-	o.answerFamily(w, r, family, o.Families.Manager.Import(r.Context(), family, i))
+	rows, err := o.Families.Manager.Import(r.Context(), family, i)
+	o.answerFamily(w, r, family, err, rows == 0)
 }
 
 // answerFamily logs a change, and answers with the family as it is now.
-func (o Options) answerFamily(w http.ResponseWriter, r *http.Request, family uint32, err error) {
+func (o Options) answerFamily(w http.ResponseWriter, r *http.Request, family uint32, err error, importedEmpty bool) {
 	extendWrite(w) // the change may have taken longer than the server allows a request
 	o.Log.Info("admin change", "path", r.URL.Path, "query", r.URL.Query().Encode(), "complete", err == nil, "remote", r.RemoteAddr)
 	if err != nil {
 		refuseFamily(w, err)
 		return
 	}
-	answerJSON(w, http.StatusOK, o.Families.Describe(family))
+	tenant := o.Families.Describe(family)
+	tenant.ImportedEmpty = importedEmpty
+	answerJSON(w, http.StatusOK, tenant)
 }
 
 func refuseFamily(w http.ResponseWriter, err error) {

@@ -165,7 +165,8 @@ func TestAcknowledgedWritesOutlastFreezesUnderLoad(t *testing.T) {
 func TestClusterWithAnOlderNodeRejectsEveryChange(t *testing.T) {
 	w := storetest.New(t, storetest.Options{Memory: true})
 	m := families.New(families.Options{Store: w.Store, Format: func() uint64 { return store.FirstFormatWithFamilyStates - 1 }})
-	for _, err := range []error{m.Freeze(1), m.Drop(1), m.Import(t.Context(), 1, families.Import{})} {
+	_, imported := m.Import(t.Context(), 1, families.Import{})
+	for _, err := range []error{m.Freeze(1), m.Drop(1), imported} {
 		if !errors.Is(err, families.ErrOldFormat) {
 			t.Error(err)
 		}

@@ -52,8 +52,9 @@ func (i *Import) open(family uint32) (*backup.Reader, error) {
 }
 
 // Import fills an empty family, whole or not at all (ST-43 to ST-45). A frozen family stays frozen. Any other is stopped meanwhile.
-func (m *Manager) Import(ctx context.Context, family uint32, i Import) error {
-	return m.operate(family, store.Removing, func(t store.Tenant) error {
+// It returns the number of rows, which is 0 for a family that has only counters and revocations.
+func (m *Manager) Import(ctx context.Context, family uint32, i Import) (rows uint64, err error) {
+	err = m.operate(family, store.Removing, func(t store.Tenant) error {
 		r, err := i.open(family)
 		if err != nil {
 			return err
@@ -75,27 +76,26 @@ func (m *Manager) Import(ctx context.Context, family uint32, i Import) error {
 		if err := t.SetState(state); err != nil {
 			return err
 		}
-		if err := m.fill(ctx, family, r, i); err != nil {
+		if rows, err = m.fill(ctx, family, r, i); err != nil {
 			return cmp.Or(m.abandon(family), err)
 		}
 		return nil
 	})
+	return rows, err
 }
 
 // fill writes the rows, raises the counters and ends the state Importing.
-func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i Import) error {
+func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i Import) (rows uint64, _ error) {
 	t := m.Store.For(family)
 	imported, err := t.Import(ctx, r, i.From)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.As(err, new(backup.Failure)):
-		return badInput("%w", err)
+		return 0, badInput("%w", err)
 	case err != nil:
-		return err
-	case imported.RowCount == 0:
-		return badInput("the input has no data of family %d", i.From)
+		return 0, err
 	}
 	if err := m.MergeRevocations(imported.Revocations); err != nil {
-		return err
+		return 0, err
 	}
 	// Unless the family moves, its source may have issued more numbers since, and will use its stream offsets again (ST-31).
 	id, floor := store.NewDataID(), uint64(max(m.Clock.Wall().UnixMicro(), 0))
@@ -104,10 +104,10 @@ func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i I
 	}
 	for table, raise := range m.Counters {
 		if err := raise(max(floor, imported.Counters[table])); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	return m.start(family, store.FamilyState{Frozen: t.State().Frozen, IDMask: t.MaskFor(id)})
+	return imported.RowCount, m.start(family, store.FamilyState{Frozen: t.State().Frozen, IDMask: t.MaskFor(id)})
 }
 
 // abandon removes an unfinished import, and returns the family to its state before.

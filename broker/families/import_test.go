@@ -96,8 +96,7 @@ func TestFamilyMovesBesideAnotherWithTheSameIDs(t *testing.T) {
 	source.fails(drop, "number=3", nil, "family.not_frozen", "freeze")
 	source.ok(drop, "number=1", nil)
 	source.restart()
-	source.fails(thaw, "number=1", nil, "family.empty", "--empty")
-	source.fails(importPath, "number=2", source.ok(exportPath, "number=1", nil), "import.invalid", "no data of family 1")
+	source.fails(thaw, "number=1", nil, "family.empty", "repeat the import")
 	if overview := source.ok(settings.AdminPathOverview, "", nil); bytes.Contains(overview, []byte("frozen")) {
 		t.Errorf("a family that has moved away needs no attention: %s", overview)
 	}
@@ -126,7 +125,6 @@ func TestOneFamilyIsRestoredFromAFullBackup(t *testing.T) {
 	s.fails(importPath, "number=2", whole, "family.not_empty", "family 2, ")
 	s.ok(drop, "number=2", nil)
 	s.fails(importPath, "number=2&move=true", whole, "import.invalid", "export of a frozen family")
-	s.fails(importPath, "number=3", whole, "import.invalid", "no data of family 3")
 	s.ok(importPath, "number=2", whole) // while the dropped files are not swept yet
 	s.ok(thaw, "number=2", nil)
 	s.ok(importPath, "number=3&from=2", whole) // which is not frozen, and serves at once

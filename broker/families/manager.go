@@ -31,7 +31,9 @@ var (
 	ErrFrozen    = errors.New("the family is frozen or being imported, and its data is not loaded; see fitz family thaw")
 	ErrNotFrozen = errors.New("the family is not frozen; run fitz family freeze first")
 	ErrNotEmpty  = errors.New("the family is not empty")
-	ErrEmpty     = errors.New("the family has no data, as after a failed import, and stays frozen; to let it start without any, add --empty")
+	// ErrEmpty does not advise a thaw by force, which after a failed import would readmit revoked JWTs and reuse ids.
+	ErrEmpty = errors.New("the family has no data and no completed import, so it stays frozen; repeat the import, which also carries " +
+		"its ids, fencing tokens and revocations. If it is not being moved here or restored, see fitz family thaw --help")
 	// ErrInput is the error of an import whose input is corrupt, or is not what the request needs.
 	ErrInput = errors.New("nothing was imported")
 )
@@ -123,7 +125,7 @@ func (m *Manager) Freeze(family uint32) error {
 }
 
 // Thaw lets a frozen family serve again (ST-41). It does nothing to any other. One without data needs mayBeEmpty, so that
-// a script which has ignored a failed import cannot start its clients on nothing.
+// a script which has ignored a failed import cannot start its clients on nothing. A completed import always leaves a row.
 func (m *Manager) Thaw(family uint32, mayBeEmpty bool) error {
 	return m.operate(family, store.Removing, func(t store.Tenant) error {
 		state := t.State()

@@ -41,7 +41,18 @@ func (t Tenant) Import(ctx context.Context, r *backup.Reader, from uint32) (Impo
 	if err == nil {
 		err = files.finish()
 	}
+	if err == nil && m.RowCount == 0 && t.State().Frozen {
+		err = m.leaveTrace()
+	}
 	return m.Imported, err
+}
+
+// leaveTrace gives a family without rows one that changes nothing: its schedules have served no minute yet. A thaw tells a completed
+// import from a failed one by finding a row. Unlike a flag in the state, this row needs no new data format, so a leader of
+// release 0.3.0 honours it too.
+func (m *importer) leaveTrace() error {
+	m.batch.Set(ScheduleClaims.Key(m.family, "", nil), AppendNumbers(nil, 0))
+	return m.write()
 }
 
 // importer writes the rows of an import.
