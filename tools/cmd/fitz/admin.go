@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -29,16 +30,10 @@ type admin struct {
 	TokenFile string `name:"admin-token-file" env:"${env_admin_token_file}" placeholder:"FILE" type:"file" completes:"files" help:"File that contains the admin token. Alternatively, put the token in ${env_admin_token}."`
 }
 
-// familyAdmin is admin for a command that concerns one family.
-type familyAdmin struct {
-	Admin  admin  `embed:""`
-	Family uint32 `default:"${anonymous_family}" placeholder:"N" help:"Family (tenant) number (default ${anonymous_family}, which anonymous sessions use)."`
-}
-
 // adminVars are the names that the help text needs.
 func adminVars() kong.Vars {
 	return kong.Vars{
-		"env_admin_url": fitz.EnvAdminURL, "default_admin_url": defaultAdminURL, "anonymous_family": fmt.Sprint(settings.AnonymousFamily),
+		"env_admin_url": fitz.EnvAdminURL, "default_admin_url": defaultAdminURL,
 		"env_admin_token": settings.SettingAdminToken.Env, "env_admin_token_file": settings.SettingAdminTokenFile.Env,
 	}
 }
@@ -74,20 +69,23 @@ func (c *admin) run(a *app, f func(context.Context, *asker) error) error {
 	return a.guarded(func(ctx context.Context) error { return f(ctx, k) })
 }
 
-// query returns the parameters of a request in the family, with one more.
-func (c *familyAdmin) query(name, value string) url.Values {
-	return url.Values{"family": {fmt.Sprint(c.Family)}, name: {value}}
-}
+// queryOf returns the parameters of a request with one. asker.send adds the family.
+func queryOf(name, value string) url.Values { return url.Values{name: {value}} }
+
+// addressed reports whether the interface's address is known. The default may be that of another broker than the
+// one of --url, with the same routes.
+func (c *admin) addressed(a *app) bool { return input.Clean(c.URL) != "" || a.url == fitz.DefaultURL }
 
 // asker asks an admin interface.
 type asker struct {
+	app    *app
 	client *http.Client
 	url    string
 	token  string // empty: none is shown
 }
 
 func (c *admin) asker(a *app) (*asker, error) {
-	if input.Clean(c.URL) == "" && a.url != fitz.DefaultURL { // the default may be that of another broker, with the same routes
+	if !c.addressed(a) {
 		return nil, usage("this command uses the admin interface, whose address does not follow from --url or %s: give --admin or set %s",
 			fitz.EnvURL, fitz.EnvAdminURL)
 	}
@@ -107,6 +105,7 @@ func (c *admin) asker(a *app) (*asker, error) {
 		return nil, err
 	}
 	return &asker{
+		app: a,
 		client: &http.Client{
 			Transport: &http.Transport{
 				Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, TLSHandshakeTimeout: fitz.DefaultConnectTimeout,
@@ -177,6 +176,15 @@ func (k *asker) ask(ctx context.Context, path string, query url.Values) (io.Read
 
 // send is ask for a request that may have a body.
 func (k *asker) send(ctx context.Context, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
+	if name := familyParameter(path); name != "" {
+		family, err := k.family(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		all := queryOf(name, fmt.Sprint(family))
+		maps.Insert(all, maps.All(query))
+		query = all
+	}
 	method, broken := http.MethodGet, exitUnavailable
 	if settings.AdminPaths[path].Changes {
 		method = http.MethodPost
@@ -332,12 +340,12 @@ type confirmation struct {
 	Yes bool `help:"Confirm the removal. Without this flag the command only prints what it would remove."`
 }
 
-// showRemoval prints how many things were removed from a route or selector, or would be.
+// showRemoval prints how many things were removed from a route or selector, or would be, and in which family.
 func (a *app) showRemoval(removed bool, count uint64, thing, from string) error {
 	if a.json {
-		return a.printJSON(a.stdout, map[string]any{"removed": removed, "count": count})
+		return a.printJSON(a.stdout, a.withFamily(map[string]any{"removed": removed, "count": count}))
 	}
-	what := counted(count, thing) + " of " + display.Text(from)
+	what := counted(count, thing) + " of " + display.Text(from) + " " + a.inFamily()
 	if removed {
 		return a.print("removed " + what)
 	}

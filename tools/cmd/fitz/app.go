@@ -19,6 +19,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	_ "github.com/fitzwire/fitz/generated/go/fitzquic" // for quic:// addresses
+	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/cliref"
 	"github.com/fitzwire/fitz/internal/envnames"
@@ -51,6 +52,8 @@ Exit codes: 0 success, 1 failed, rejected or not found, 2 invalid usage, 69 the 
 With --json, a failure prints a final "error" object with exit_code, message and, if known, code and outcome. Bytes appear as "body" if they are UTF-8, and otherwise as "body_base64".
 When standard output belongs to a child command or a backup, the objects go to standard error.
 
+A command acts on the family (tenant) of --family, else of the admin token, else of the JWT, and stops if the last two differ.
+
 Put -- before a key, value or body that starts with a dash.`
 
 // stdio is everything that a run gets from outside.
@@ -67,7 +70,8 @@ type grammar struct {
 	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls://, wss:// or quic://, or unix:///path (default ${default_url}). Separate the nodes of a cluster with commas. fitzs://sha256:HEX@host:port pins the broker's key."`
 	JSON bool   `name:"json" group:"Flags of every command:" help:"Print JSON, one object per line."`
 
-	Security security `embed:"" group:"Flags of every command:"`
+	Security security   `embed:"" group:"Flags of every command:"`
+	chosen   familyFlag // not for kong, which would give it to every command
 
 	Lease struct {
 		Acquire acquireCmd `cmd:"" help:"Hold a lease while a command runs, or until interrupted."`
@@ -180,6 +184,10 @@ type app struct {
 
 	yielded bool // standard output belongs to a command that is run, or to a backup
 
+	// family is the one that the command acts on, or 0 until it is known. See family_choice.go.
+	family uint32
+	admin  admin // for a command that uses a session
+
 	security security
 	more     []fitz.Option // of this command's client
 }
@@ -215,7 +223,7 @@ func usage(format string, args ...any) error {
 // newParser returns the parser that fills a grammar.
 func newParser(g *grammar, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(g, append(options,
-		kong.Name("fitz"), kong.Description(description), input.Flags(), kong.Help(printHelp),
+		kong.Name("fitz"), kong.Description(description), input.Flags(), kong.Help(printHelp), kong.PostBuild(g.chosen.addTo),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
 		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
 			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency), "queue_concurrency": strconv.Itoa(fitz.DefaultQueueConcurrency),
@@ -248,6 +256,11 @@ func run(ctx context.Context, s stdio) int {
 	if a.json && a.security.given["raw"] {
 		return a.report(usage("--raw and --json cannot be used together"))
 	}
+	a.family = g.chosen.Family
+	if a.family == 0 && slices.ContainsFunc(parsed.Path, g.chosen.isAt) {
+		return a.report(usage("--family must be at least 1"))
+	}
+	a.admin = admin{URL: input.Clean(a.variable(fitz.EnvAdminURL)), TokenFile: a.variable(settings.SettingAdminTokenFile.Env)}
 	return a.report(parsed.Run(a))
 }
 
@@ -389,8 +402,21 @@ func (a *app) follow(count uint, t task) error {
 	return a.untilInterrupted(a.connected(t))
 }
 
-// connect opens a client, with more options than those of every client.
+// connect opens a client in the command's family, with more options than those of every client.
 func (a *app) connect(ctx context.Context, more ...fitz.Option) (*fitz.Client, error) {
+	client, err := a.dial(ctx, more...)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.checkSession(ctx, client); err != nil {
+		_ = client.Close() // it has sent no request
+		return nil, err
+	}
+	return client, nil
+}
+
+// dial is connect without a check of the family.
+func (a *app) dial(ctx context.Context, more ...fitz.Option) (*fitz.Client, error) {
 	options, err := a.options()
 	if err != nil {
 		return nil, err

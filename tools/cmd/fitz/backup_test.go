@@ -80,11 +80,11 @@ func TestAdminAnswersThatBreakOff(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.answer(`{"queues":[{"route":"queue://r/a/k"}`, true)
-	s.steps(step{line: "queue ls @", code: exitUnavailable, message: "not complete"})
+	s.steps(step{line: "queue ls @ --family 1", code: exitUnavailable, message: "not complete"})
 	s.answer(`{"queues":[{"route":"queue://r/a/k"}]`, false)
-	s.steps(step{line: "queue ls @", code: exitFailure, message: "not a complete listing"})
+	s.steps(step{line: "queue ls @ --family 1", code: exitFailure, message: "not a complete listing"})
 	s.answer("", true)
-	s.steps(step{line: "queue purge queue://r/a/k @ --yes", code: exitLost, message: "may have made the change"})
+	s.steps(step{line: "queue purge queue://r/a/k @ --family 1 --yes", code: exitLost, message: "may have made the change"})
 }
 
 func TestBrokerWithoutAdminToken(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 )
 
 type connectorLsCmd struct {
-	In familyAdmin `embed:""`
+	Admin admin `embed:""`
 }
 
 // Help is the long help text.
@@ -19,9 +19,9 @@ func (*connectorLsCmd) Help() string {
 
 // Run lists connectors.
 func (c *connectorLsCmd) Run(a *app) error {
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table(connectors.Columns...)
-		return t.end(pages(ctx, k, settings.AdminPathConnectors, "connectors", c.In.query("after", ""), func(x adminapi.Connector) error {
+		return t.end(pages(ctx, k, settings.AdminPathConnectors, "connectors", queryOf("after", ""), func(x adminapi.Connector) error {
 			var cells []any
 			for _, cell := range connectors.Row(x) {
 				cells = append(cells, cell)

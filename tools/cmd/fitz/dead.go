@@ -20,9 +20,9 @@ import (
 
 // deadArgs name dead letters.
 type deadArgs struct {
-	Route string      `arg:"" help:"queue://realm/area/resource; for ls and show also a selector."`
-	IDs   []uint64    `arg:"" optional:"" name:"id" help:"Message IDs (default: all)."`
-	In    familyAdmin `embed:""`
+	Route string   `arg:"" help:"queue://realm/area/resource; for ls and show also a selector."`
+	IDs   []uint64 `arg:"" optional:"" name:"id" help:"Message IDs (default: all)."`
+	Admin admin    `embed:""`
 }
 
 // deadHelp is the help of every command for dead letters.
@@ -52,7 +52,7 @@ const namedBodiesMax = 16
 // each calls take for the dead letters that are named, and returns their number. Without large,
 // their large bodies are empty.
 func (d *deadArgs) each(ctx context.Context, k *asker, large bool, take func(m adminapi.DeadLetter, body []byte) error) (found uint64, err error) {
-	ids, query := d.ids(), d.In.query("selector", d.Route)
+	ids, query := d.ids(), queryOf("selector", d.Route)
 	switch {
 	case !large:
 		query.Set("large_bodies", "none")
@@ -86,7 +86,7 @@ func (d *deadArgs) change(ctx context.Context, k *asker, path string) (total adm
 	if len(ids) == 0 {
 		ids = []string{"all"}
 	}
-	query := d.In.query("route", d.Route)
+	query := queryOf("route", d.Route)
 	for size := idsPerRequest; len(ids) > 0; {
 		size = min(size, len(ids))
 		query.Set("ids", strings.Join(ids[:size], ","))
@@ -128,7 +128,7 @@ func (c *deadLsCmd) Run(a *app) error {
 	if err := checkSelector(&route.Queue, c.Args.Route); err != nil {
 		return err
 	}
-	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
 		found, err := c.Args.each(ctx, k, false, func(m adminapi.DeadLetter, body []byte) error {
 			object := deadObject(m)
@@ -154,7 +154,7 @@ func (c *deadShowCmd) Run(a *app) error {
 		return err
 	}
 	p := a.printer(c.Output)
-	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		var unshown error
 		found, err := c.Args.each(ctx, k, true, func(m adminapi.DeadLetter, body []byte) error {
 			if m.Corrupt {
@@ -190,7 +190,7 @@ func (c *deadRetryCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Args.Route); err != nil {
 		return err
 	}
-	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		changed, err := c.Args.change(ctx, k, settings.AdminPathDeadRetry)
 		if err != nil {
 			return err
@@ -223,7 +223,7 @@ func (c *deadDropCmd) Run(a *app) error {
 		return err
 	}
 	remove := c.Confirm.Yes || len(c.Args.IDs) > 0
-	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
+	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var changed adminapi.Changed
 		if remove {
 			changed, err = c.Args.change(ctx, k, settings.AdminPathDeadDrop)

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -20,13 +19,6 @@ type familyCmds struct {
 	Drop   familyDropCmd   `cmd:"" help:"Remove all data of a frozen family."`
 }
 
-// familyNumber is the flag of a command that acts on a whole family, and so has no default.
-type familyNumber struct {
-	Number uint32 `name:"family" required:"" placeholder:"N" help:"Family (tenant) number."`
-}
-
-func (f familyNumber) query() url.Values { return url.Values{"number": {fmt.Sprint(f.Number)}} }
-
 // showFamily prints the result of a change, with a line for people.
 func (a *app) showFamily(t adminapi.Tenant, what string) error {
 	if a.json {
@@ -36,8 +28,7 @@ func (a *app) showFamily(t adminapi.Tenant, what string) error {
 }
 
 type freezeCmd struct {
-	Family familyNumber `embed:""`
-	Admin  admin        `embed:""`
+	Admin admin `embed:""`
 }
 
 // Help is the long help text.
@@ -60,7 +51,7 @@ func (c *freezeCmd) Run(a *app) error {
 			defer close(noted)
 			a.note("waiting for the family's clients to leave, and for their leases to end")
 		})
-		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyFreeze, c.Family.query())
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyFreeze, nil)
 		if !note.Stop() {
 			<-noted
 		}
@@ -72,14 +63,16 @@ func (c *freezeCmd) Run(a *app) error {
 }
 
 type thawCmd struct {
-	Family familyNumber `embed:""`
-	Admin  admin        `embed:""`
-	Empty  bool         `help:"Thaw the family even if it has no data."`
+	Admin admin `embed:""`
+	Empty bool  `help:"Thaw a family that has no data and no completed import."`
 }
 
 // Help is the long help text.
 func (*thawCmd) Help() string {
 	return `The family is loaded as at a start of the broker, and its clients reconnect.
+
+Use --empty only for a family that was empty when it was frozen here, or that is meant to start anew after a drop. Never use it in
+place of an import that has failed: the family would admit revoked JWTs, and issue its ids and fencing tokens again.
 
 ` + needsToken
 }
@@ -87,8 +80,7 @@ func (*thawCmd) Help() string {
 // Run thaws a family.
 func (c *thawCmd) Run(a *app) error {
 	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
-		query := c.Family.query()
-		query.Set("empty", fmt.Sprint(c.Empty))
+		query := queryOf("empty", fmt.Sprint(c.Empty))
 		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyThaw, query)
 		if err != nil {
 			return err
@@ -98,8 +90,7 @@ func (c *thawCmd) Run(a *app) error {
 }
 
 type familyExportCmd struct {
-	Family familyNumber `embed:""`
-	Copy   backupCmd    `embed:""`
+	Copy backupCmd `embed:""`
 }
 
 // Help is the long help text.
@@ -112,11 +103,10 @@ To move the family, freeze it first. Otherwise it keeps working, and its later w
 
 // Run exports a family.
 func (c *familyExportCmd) Run(a *app) error {
-	return c.Copy.save(a, settings.AdminPathFamilyExport, c.Family.query())
+	return c.Copy.save(a, settings.AdminPathFamilyExport, nil)
 }
 
 type familyDropCmd struct {
-	Family  familyNumber `embed:""`
 	Admin   admin        `embed:""`
 	Confirm confirmation `embed:""`
 }
@@ -135,7 +125,7 @@ func (c *familyDropCmd) Run(a *app) error {
 		if !c.Confirm.Yes {
 			return c.preview(ctx, a, k)
 		}
-		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyDrop, c.Family.query())
+		t, err := object[adminapi.Tenant](ctx, k, settings.AdminPathFamilyDrop, nil)
 		if err != nil {
 			return err
 		}
@@ -145,13 +135,17 @@ func (c *familyDropCmd) Run(a *app) error {
 
 // preview prints what a drop would remove.
 func (c *familyDropCmd) preview(ctx context.Context, a *app, k *asker) error {
+	family, err := k.family(ctx, settings.AdminPathFamilyDrop)
+	if err != nil {
+		return err
+	}
 	status, err := object[adminapi.Status](ctx, k, settings.AdminPathStatus, nil)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(status.Tenants, func(t adminapi.Tenant) bool { return t.Family == c.Family.Number })
+	at := slices.IndexFunc(status.Tenants, func(t adminapi.Tenant) bool { return t.Family == family })
 	if at < 0 {
-		return usage("the broker has no family %d", c.Family.Number)
+		return usage("the broker has no family %d", family)
 	}
 	t, first := status.Tenants[at], ""
 	if !t.Frozen {

@@ -18,9 +18,8 @@ import (
 )
 
 type familyImportCmd struct {
-	File   string       `arg:"" type:"file" completes:"files" help:"An export or a backup, or - for standard input."`
-	Family familyNumber `embed:""`
-	Admin  admin        `embed:""`
+	File  string `arg:"" type:"file" completes:"files" help:"An export or a backup, or - for standard input."`
+	Admin admin  `embed:""`
 
 	From          uint32   `placeholder:"N" help:"The family to take from a backup. By default it has the number of --family."`
 	Move          bool     `help:"Keep stream positions valid. Use it only for the export of a frozen family that has not served since."`
@@ -32,6 +31,7 @@ func (*familyImportCmd) Help() string {
 	return `The data appears whole or not at all, also if the broker crashes. A frozen family stays frozen until "fitz family thaw". Any other
 turns its clients away during the import. Message ids, KV versions and a cluster's fencing tokens continue above those of the source.
 Without --move the family gets a new identity, so readers with a stored position fail with stream.log_replaced, as after a restore.
+A family without stored rows is imported too, with its counters and revocations.
 
 ` + needsToken
 }
@@ -52,6 +52,9 @@ func (c *familyImportCmd) Run(a *app) error {
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		if _, err := k.family(ctx, settings.AdminPathFamilyImport); err != nil { // verify needs it
+			return err
+		}
 		query, size := c.query(), uint64(0)
 		if file, ok := source.(*os.File); ok {
 			if size, err = c.verify(ctx, a, file, identities, query); err != nil {
@@ -62,6 +65,9 @@ func (c *familyImportCmd) Run(a *app) error {
 		if err != nil {
 			return err
 		}
+		if t.ImportedEmpty {
+			a.note("the input has no stored rows of the family; its counters and revocations are carried over")
+		}
 		if t.Frozen {
 			return a.showFamily(t, "is imported, and stays frozen until fitz family thaw")
 		}
@@ -70,8 +76,7 @@ func (c *familyImportCmd) Run(a *app) error {
 }
 
 func (c *familyImportCmd) query() url.Values {
-	query := c.Family.query()
-	query.Set("move", fmt.Sprint(c.Move))
+	query := queryOf("move", fmt.Sprint(c.Move))
 	if c.From != 0 {
 		query.Set("from", fmt.Sprint(c.From))
 	}
@@ -99,7 +104,7 @@ func (c *familyImportCmd) verify(ctx context.Context, a *app, file *os.File, ide
 	if err != nil {
 		return 0, err
 	}
-	from, bytes := cmp.Or(c.From, c.Family.Number), 0
+	from, bytes := cmp.Or(c.From, a.family), 0
 	if r.Export != nil {
 		from = r.Export.Family
 	}

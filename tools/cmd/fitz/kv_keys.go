@@ -14,8 +14,8 @@ import (
 )
 
 type kvRoutesCmd struct {
-	Selector string      `arg:"" optional:"" default:"kv://**" help:"kv://realm/area/resource, where * matches one segment and ** any number."`
-	In       familyAdmin `embed:""`
+	Selector string `arg:"" optional:"" default:"kv://**" help:"kv://realm/area/resource, where * matches one segment and ** any number."`
+	Admin    admin  `embed:""`
 }
 
 // Help is the long help text.
@@ -28,19 +28,19 @@ func (c *kvRoutesCmd) Run(a *app) error {
 	if err := checkSelector(&route.KV, c.Selector); err != nil {
 		return err
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("ROUTE", "KEYS", "SIZE")
-		return t.end(listing(ctx, k, settings.AdminPathKVRoutes, c.In.query("selector", c.Selector), func(r adminapi.KVRoute) error {
+		return t.end(listing(ctx, k, settings.AdminPathKVRoutes, queryOf("selector", c.Selector), func(r adminapi.KVRoute) error {
 			return t.add(r, r.Route, r.Keys, display.Size(r.Bytes))
 		}))
 	})
 }
 
 type kvKeysCmd struct {
-	Route    string      `arg:"" help:"kv://realm/area/resource"`
-	Prefix   bytesArg    `placeholder:"P" help:"Only keys with this prefix."`
-	Encoding encoding    `embed:""`
-	In       familyAdmin `embed:""`
+	Route    string   `arg:"" help:"kv://realm/area/resource"`
+	Prefix   bytesArg `placeholder:"P" help:"Only keys with this prefix."`
+	Encoding encoding `embed:""`
+	Admin    admin    `embed:""`
 }
 
 // Help is the long help text.
@@ -55,10 +55,10 @@ func (c *kvKeysCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	query := c.In.query("route", c.Route)
+	query := queryOf("route", c.Route)
 	query.Set("prefix", prefix)
 	query.Set("max_bytes", "1")
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("KEY", "VERSION", "SIZE", "EXPIRES")
 		return t.end(pages(ctx, k, settings.AdminPathKVKeys, "keys", query, func(item adminapi.KVKey) error {
 			key, err := base64.StdEncoding.DecodeString(item.Key)

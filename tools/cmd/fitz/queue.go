@@ -150,7 +150,7 @@ func (c *queueWatchCmd) Run(a *app) error {
 type queueLsCmd struct {
 	Selector string        `arg:"" optional:"" default:"queue://**" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
 	Rates    time.Duration `placeholder:"DURATION" help:"Measure for this long, such as 5s, and add consumers and the messages in and out per second."`
-	In       familyAdmin   `embed:""`
+	Admin    admin         `embed:""`
 }
 
 // Help is the long help text.
@@ -167,12 +167,12 @@ func (c *queueLsCmd) Run(a *app) error {
 	if c.Rates < 0 {
 		return usage("--rates must not be negative")
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		if c.Rates > 0 {
 			return c.listRates(ctx, a, k)
 		}
 		t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST")
-		return t.end(listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Selector), func(q adminapi.Queue) error {
+		return t.end(listing(ctx, k, settings.AdminPathQueues, queryOf("selector", c.Selector), func(q adminapi.Queue) error {
 			return t.addNoted(q, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead,
 				display.Age(q.OldestSeconds))
 		}))
@@ -183,7 +183,7 @@ type purgeCmd struct {
 	Route    string       `arg:"" help:"queue://realm/area/resource"`
 	Finished bool         `help:"Remove only the records of finished jobs. This connects as a client, and needs the grant #* instead of the admin token."`
 	Confirm  confirmation `embed:""`
-	In       familyAdmin  `embed:""`
+	Admin    admin        `embed:""`
 }
 
 // Help is the long help text.
@@ -196,20 +196,18 @@ func (c *purgeCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
-	if c.Finished && a.security.given["family"] {
-		return usage("--finished connects as a client, whose token names the family, so it takes no --family")
-	}
 	if c.Finished {
-		return a.read(func(ctx context.Context, client *fitz.Client) error {
+		a.admin = c.Admin
+		return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error {
 			return c.purgeRecords(ctx, a, client.Queue())
-		})
+		}))
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var changed adminapi.Changed
 		if c.Confirm.Yes {
-			changed, err = k.change(ctx, settings.AdminPathQueuePurge, c.In.query("route", c.Route))
+			changed, err = k.change(ctx, settings.AdminPathQueuePurge, queryOf("route", c.Route))
 		} else {
-			err = listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Route), func(q adminapi.Queue) error {
+			err = listing(ctx, k, settings.AdminPathQueues, queryOf("selector", c.Route), func(q adminapi.Queue) error {
 				changed.Count += q.Ready + q.Delayed + q.Blocked + q.Reserved + q.Dead
 				return nil
 			})

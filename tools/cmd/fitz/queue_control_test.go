@@ -129,7 +129,7 @@ func TestPausedQueueAndBlockedJobsAreShown(t *testing.T) {
 		step{line: "queue peek queue://r/a/k", out: "1 ready a\n2 blocked b\n3 delayed later\n4 ready urgent\n"},
 		step{line: "queue peek queue://r/a/k --state blocked", out: "2 blocked b\n"},
 		step{line: "queue peek queue://r/a/k --state delayed --count 1", out: "3 delayed later\n"},
-		step{line: "queue purge queue://r/a/k @", out: "would remove 4 messages of queue://r/a/k; add --yes to confirm\n"},
+		step{line: "queue purge queue://r/a/k @", out: "would remove 4 messages of queue://r/a/k in family 1; add --yes to confirm\n"},
 	)
 	for line, part := range map[string]string{
 		"queue ls @":               "OLDEST  HELD\n",
@@ -263,10 +263,10 @@ func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
 	s.ok("queue send queue://r/a/k b", "")
 	s.steps(
 		step{line: "queue receive queue://r/a/k", out: "a\n"},
-		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "no --family"},
-		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k; add --yes to confirm\n"},
-		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k\n"},
-		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k\n"},
+		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "is in family 1"},
+		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k in family 1; add --yes to confirm\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k in family 1\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k in family 1\n"},
 		step{line: "queue peek queue://r/a/k", out: "2 ready b\n"},
 	)
 }

@@ -19,7 +19,7 @@ type queueRates struct {
 
 // listRates lists the queues twice, and prints the second listing with the rates between the two.
 func (c *queueLsCmd) listRates(ctx context.Context, a *app, k *asker) error {
-	query, before, began := c.In.query("selector", c.Selector), map[string]adminapi.Queue{}, time.Now()
+	query, before, began := queryOf("selector", c.Selector), map[string]adminapi.Queue{}, time.Now()
 	err := listing(ctx, k, settings.AdminPathQueues, query, func(q adminapi.Queue) error {
 		before[q.Route] = q
 		return nil

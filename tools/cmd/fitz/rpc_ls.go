@@ -10,8 +10,8 @@ import (
 )
 
 type rpcLsCmd struct {
-	Pattern string      `arg:"" optional:"" default:"rpc://**" help:"List the patterns that are contained in this one."`
-	In      familyAdmin `embed:""`
+	Pattern string `arg:"" optional:"" default:"rpc://**" help:"List the patterns that are contained in this one."`
+	Admin   admin  `embed:""`
 }
 
 // Help is the long help text.
@@ -24,9 +24,9 @@ func (c *rpcLsCmd) Run(a *app) error {
 	if err := checkSelector(&route.RPC, c.Pattern); err != nil {
 		return err
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("PATTERN", "WORKERS", "CREDIT", "RUNNING", "WAITING", "OLDEST")
-		return t.end(pages(ctx, k, settings.AdminPathRPCRoutes, "routes", c.In.query("pattern", c.Pattern), func(r adminapi.RPCRoute) error {
+		return t.end(pages(ctx, k, settings.AdminPathRPCRoutes, "routes", queryOf("pattern", c.Pattern), func(r adminapi.RPCRoute) error {
 			return t.add(r, r.Pattern, r.Workers, r.Credit, r.Running, r.Waiting, display.Age(r.OldestSeconds))
 		}))
 	})

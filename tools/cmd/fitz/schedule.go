@@ -122,12 +122,12 @@ func (c *cancelCmd) Run(a *app) error {
 	if err := checkRoute(&route.Schedule, c.Route); err != nil {
 		return err
 	}
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Schedule().Cancel(ctx, c.Route); err != nil {
 			return err
 		}
-		return a.done(map[string]any{"route": c.Route})
-	})
+		return a.done(a.withFamily(map[string]any{"route": c.Route}))
+	}))
 }
 
 type scheduleLsCmd struct {

@@ -142,7 +142,7 @@ func TestSameFlags(t *testing.T) {
 		for _, argument := range n.Positional {
 			has["bytes"] = has["bytes"] || argument.Target.Type().Name() == "bytesArg"
 		}
-		for flag, needs := range map[string]string{"bytes": "hex", "raw": "hex", "lines": "hex", "hex": "base64", "family": "admin", "admin": "admin-token-file"} {
+		for flag, needs := range map[string]string{"bytes": "hex", "raw": "hex", "lines": "hex", "hex": "base64", "admin": "admin-token-file"} {
 			if has[flag] && !has[needs] {
 				t.Errorf("%s has %s without --%s", name, flag, needs)
 			}

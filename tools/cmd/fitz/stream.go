@@ -275,9 +275,9 @@ func (c *infoCmd) Run(a *app) error {
 }
 
 type streamLsCmd struct {
-	Selector  string      `arg:"" optional:"" default:"stream://**" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
-	Retention bool        `help:"List the limits that were set with \"fitz stream retention\" instead, also those of streams without records."`
-	In        familyAdmin `embed:""`
+	Selector  string `arg:"" optional:"" default:"stream://**" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
+	Retention bool   `help:"List the limits that were set with \"fitz stream retention\" instead, also those of streams without records."`
+	Admin     admin  `embed:""`
 }
 
 // Help is the long help text.
@@ -290,12 +290,12 @@ func (c *streamLsCmd) Run(a *app) error {
 	if err := checkSelector(&route.Stream, c.Selector); err != nil {
 		return err
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		if c.Retention {
 			return c.listRetention(ctx, a, k)
 		}
 		t := a.table("ROUTE", "FIRST", "NEXT", "SIZE", "OLDEST")
-		return t.end(listing(ctx, k, settings.AdminPathStreams, c.In.query("selector", c.Selector), func(s adminapi.Stream) error {
+		return t.end(listing(ctx, k, settings.AdminPathStreams, queryOf("selector", c.Selector), func(s adminapi.Stream) error {
 			return t.add(s, s.Route, s.First, s.Next, display.Size(s.Bytes), display.Age(s.OldestSeconds))
 		}))
 	})
@@ -305,7 +305,7 @@ type streamDropCmd struct {
 	Selector string       `arg:"" help:"stream://realm/area/resource, where * matches one segment and ** the rest."`
 	Before   string       `required:"" placeholder:"N|TIME" help:"Remove records before this position (as for read --from with the same selector), or older than a time such as 2026-01-02T15:04:05Z."`
 	Confirm  confirmation `embed:""`
-	In       familyAdmin  `embed:""`
+	Admin    admin        `embed:""`
 }
 
 // Help is the long help text.
@@ -321,10 +321,10 @@ func (c *streamDropCmd) Run(a *app) error {
 			return usage("--before: %q is neither an offset nor a time such as 2026-01-02T15:04:05Z", c.Before)
 		}
 	}
-	query := c.In.query("selector", c.Selector)
+	query := queryOf("selector", c.Selector)
 	query.Set("before", c.Before)
 	query.Set("dry_run", strconv.FormatBool(!c.Confirm.Yes))
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		changed, err := k.change(ctx, settings.AdminPathStreamDrop, query)
 		if err != nil {
 			return err
@@ -349,18 +349,19 @@ func (c *streamDeleteCmd) Run(a *app) error {
 		return err
 	}
 	if !c.Confirm.Yes {
-		return a.read(func(ctx context.Context, client *fitz.Client) error {
+		return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error {
 			info, err := client.Stream().Info(ctx, c.Route)
 			if err != nil {
 				return err
 			}
 			return a.showRemoval(false, info.Next-info.First, "record", c.Route)
-		})
+		}))
 	}
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Stream().Delete(ctx, c.Route, nil); err != nil {
 			return err
 		}
-		return a.printEither(map[string]any{"route": c.Route, "removed": true}, "deleted "+display.Text(c.Route))
-	})
+		object := a.withFamily(map[string]any{"route": c.Route, "removed": true})
+		return a.printEither(object, "deleted "+display.Text(c.Route)+" "+a.inFamily())
+	}))
 }

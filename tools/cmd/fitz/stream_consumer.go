@@ -200,7 +200,7 @@ func (c *consumerRmCmd) Run(a *app) error {
 	if err := c.Name.check(); err != nil {
 		return err
 	}
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
 		deleted, err := client.Stream().DeleteConsumer(ctx, c.Name.Queue, nil)
 		if err != nil {
 			return err
@@ -208,6 +208,6 @@ func (c *consumerRmCmd) Run(a *app) error {
 		if !deleted && !a.json {
 			a.note("no consumer feeds %s", display.Text(c.Name.Queue))
 		}
-		return a.done(map[string]any{"queue": c.Name.Queue, "deleted": deleted})
-	})
+		return a.done(a.withFamily(map[string]any{"queue": c.Name.Queue, "deleted": deleted}))
+	}))
 }

@@ -16,8 +16,8 @@ match. Removed counts those that retention or deletion took before they were rea
 missing. The state is reading, or names why the consumer has stopped: window_full, queue_full or corrupt.`
 
 type consumerLsCmd struct {
-	Selector string      `arg:"" optional:"" default:"queue://**" help:"The queues: queue://realm/area/resource, where * matches one segment and ** any number."`
-	In       familyAdmin `embed:""`
+	Selector string `arg:"" optional:"" default:"queue://**" help:"The queues: queue://realm/area/resource, where * matches one segment and ** any number."`
+	Admin    admin  `embed:""`
 }
 
 // Help is the long help text.
@@ -33,9 +33,9 @@ func (c *consumerLsCmd) Run(a *app) error {
 	if err := checkSelector(&route.Queue, c.Selector); err != nil {
 		return err
 	}
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("QUEUE", "FROM", "ORDER", "STATE", "POSITION", "LAG", "UNREAD", "UNFINISHED", "REMOVED", "RETENTION")
-		query := c.In.query("selector", c.Selector)
+		query := queryOf("selector", c.Selector)
 		return t.end(listing(ctx, k, settings.AdminPathStreamConsumers, query, func(x adminapi.StreamConsumer) error {
 			return t.addNoted(x, "REASON", x.Reason, x.Queue, x.Selector, x.Order, x.State, x.Position, x.Lag, x.Unread,
 				x.Unfinished, x.Removed, fmt.Sprint(x.RetentionPercent, "%"))

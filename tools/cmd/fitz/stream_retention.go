@@ -61,16 +61,19 @@ func (c *retentionCmd) Run(a *app) error {
 			return err
 		}
 		object := map[string]any{"route": c.Route, "max_age_seconds": limits.MaxAge.Seconds(), "max_bytes": limits.MaxBytes}
-		return a.printEither(object, fmt.Sprintf("%s  max age %s, max size %s",
-			display.Text(c.Route), ageLimit(limits.MaxAge), sizeLimit(limits.MaxBytes)))
+		line := fmt.Sprintf("%s  max age %s, max size %s", display.Text(c.Route), ageLimit(limits.MaxAge), sizeLimit(limits.MaxBytes))
+		if o == (fitz.StreamSetRetentionOptions{}) {
+			return a.printEither(object, line)
+		}
+		return a.printEither(a.withFamily(object), line+", "+a.inFamily())
 	}
 	switch {
 	case o == fitz.StreamSetRetentionOptions{}:
 		return a.read(set)
 	case c.Confirm.Yes:
-		return a.change(set)
+		return a.change(a.naming(set))
 	}
-	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Stream(), o) })
+	return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Stream(), o) }))
 }
 
 // preview prints what the limits would remove at once. Only the admin interface knows a stream's
@@ -98,14 +101,14 @@ func (c *retentionCmd) preview(ctx context.Context, a *app, streams *fitz.Stream
 	} else if o.MaxBytes != nil {
 		effects = append(effects, "lift its own size limit")
 	}
-	return a.printEither(object, fmt.Sprintf("%s has %s: would %s; add --yes to confirm",
-		display.Text(c.Route), counted(info.Next-info.First, "record"), strings.Join(effects, ", and ")))
+	return a.printEither(a.withFamily(object), fmt.Sprintf("%s %s has %s: would %s; add --yes to confirm",
+		display.Text(c.Route), a.inFamily(), counted(info.Next-info.First, "record"), strings.Join(effects, ", and ")))
 }
 
 // listRetention prints the limits that clients have set.
 func (c *streamLsCmd) listRetention(ctx context.Context, a *app, k *asker) error {
 	t := a.table("ROUTE", "MAX AGE", "MAX SIZE")
-	query := c.In.query("selector", c.Selector)
+	query := queryOf("selector", c.Selector)
 	return t.end(listing(ctx, k, settings.AdminPathStreamRetention, query, func(s adminapi.RetentionSetting) error {
 		return t.add(s, s.Route, ageLimit(time.Duration(s.MaxAgeSeconds)*time.Second), sizeLimit(s.MaxBytes))
 	}))

@@ -19,9 +19,6 @@ type revocationTarget struct {
 	Subject string `placeholder:"NAME" help:"The subject (the sub claim), for all of its JWTs."`
 	ID      string `name:"id" placeholder:"ID" help:"The id of one JWT (the jti claim), as fitz token inspect shows it."`
 	Admin   admin  `embed:""`
-	// Without a default, because a revocation in the wrong family would succeed and lock out
-	// nobody.
-	Family uint32 `required:"" placeholder:"N" help:"Family (tenant) number, as fitz sessions shows it."`
 }
 
 func (c *revocationTarget) query() (url.Values, error) {
@@ -35,14 +32,14 @@ func (c *revocationTarget) query() (url.Values, error) {
 	if c.ID != "" {
 		claim = adminapi.RevocationClaimJti
 	}
-	return url.Values{"family": {fmt.Sprint(c.Family)}, "claim": {claim}, "value": {c.Subject + c.ID}}, nil
+	return url.Values{"claim": {claim}, "value": {c.Subject + c.ID}}, nil
 }
 
-func (c *revocationTarget) text() string {
+func (c *revocationTarget) text(a *app) string {
 	if c.ID != "" {
-		return fmt.Sprintf("token id %s in family %d", display.Text(c.ID), c.Family)
+		return fmt.Sprintf("token id %s %s", display.Text(c.ID), a.inFamily())
 	}
-	return fmt.Sprintf("subject %s in family %d", display.Text(c.Subject), c.Family)
+	return fmt.Sprintf("subject %s %s", display.Text(c.Subject), a.inFamily())
 }
 
 type revokeCmd struct {
@@ -84,7 +81,7 @@ func (c *revokeCmd) Run(a *app) error {
 		if a.json {
 			return a.printJSON(a.stdout, revoked)
 		}
-		return a.print(fmt.Sprintf("revoked %s until %s; closed %s\n%s", c.Target.text(),
+		return a.print(fmt.Sprintf("revoked %s until %s; closed %s\n%s", c.Target.text(a),
 			display.Text(cmp.Or(revoked.Revocation.EndsAt, "it is undone")), counted(revoked.Sessions, "session"),
 			whatRemains))
 	})
@@ -111,14 +108,14 @@ func (c *unrevokeCmd) Run(a *app) error {
 			return err
 		}
 		if a.json {
-			return a.printJSON(a.stdout, map[string]uint64{"count": changed.Count})
+			return a.printJSON(a.stdout, a.withFamily(map[string]any{"count": changed.Count}))
 		}
-		return a.print("removed the revocation of " + c.Target.text())
+		return a.print("removed the revocation of " + c.Target.text(a))
 	})
 }
 
 type revocationsCmd struct {
-	In familyAdmin `embed:""`
+	Admin admin `embed:""`
 }
 
 // Help is the long help text.
@@ -126,10 +123,9 @@ func (*revocationsCmd) Help() string { return needsToken }
 
 // Run lists the revocations that are in force.
 func (c *revocationsCmd) Run(a *app) error {
-	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("CLAIM", "VALUE", "REVOKED", "ENDS")
-		query := url.Values{"family": {fmt.Sprint(c.In.Family)}}
-		return t.end(listing(ctx, k, settings.AdminPathRevocations, query, func(r adminapi.Revocation) error {
+		return t.end(listing(ctx, k, settings.AdminPathRevocations, nil, func(r adminapi.Revocation) error {
 			return t.add(r, r.Claim, r.Value, r.RevokedAt, cmp.Or(r.EndsAt, "never"))
 		}))
 	})

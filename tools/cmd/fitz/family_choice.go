@@ -1,0 +1,258 @@
+package main
+
+// This file decides which family a command acts on: that of --family, else of the admin token, else of the JWT.
+// No command does so itself. asker.send adds the family to every admin request that takes one, and app.connect
+// checks every session.
+//
+// Only the broker knows how it maps a JWT, a certificate or a user to a family. So a session is opened, and looked
+// up by its ID in the admin interface, which also proves that both addresses belong to one broker.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
+)
+
+// familyFlag is the flag of every command that acts on one family.
+type familyFlag struct {
+	Family uint32 `placeholder:"N" help:"Family (tenant) number. By default that of the admin token, or else of the JWT."`
+}
+
+// withoutFamily are the commands, and groups of commands, that need no broker or concern all of it. The flag of
+// sessions is a filter, and that of token mint a claim.
+var withoutFamily = []string{
+	"backup", "cluster", "completion", "decode", "demo", "man", "overview", "schedule next", "sessions", "status",
+	"token check", "token inspect", "token mint", "version",
+}
+
+// addTo gives the flag to every other command.
+func (f *familyFlag) addTo(program *kong.Kong) error {
+	own, err := kong.New(f, kong.NoDefaultHelp())
+	if err != nil {
+		return err
+	}
+	for _, command := range program.Model.Leaves(false) {
+		covers := func(name string) bool { return strings.HasPrefix(command.Path()+" ", name+" ") }
+		if !slices.ContainsFunc(withoutFamily, covers) {
+			command.Flags = append(command.Flags, own.Model.Flags...)
+		}
+	}
+	return nil
+}
+
+// isAt reports whether a part of the command line is this flag.
+func (f *familyFlag) isAt(p *kong.Path) bool {
+	return p.Flag != nil && p.Flag.Target.Addr().Interface() == any(&f.Family)
+}
+
+// identity names what decides the family of a session. It is empty for an anonymous one.
+func (a *app) identity() string {
+	switch {
+	case a.security.TokenFile != "" || input.Clean(a.variable(fitz.EnvToken)) != "":
+		return "the JWT"
+	case strings.Contains(strings.ToLower(a.url), "unix:"):
+		return "this user"
+	case a.security.ClientCert != "" && a.url != fitz.DefaultURL: // otherwise it is only for the admin interface
+		return "the client certificate"
+	}
+	return ""
+}
+
+// withoutDefault are the paths that never assume the anonymous family. A mistake there would stop a whole tenant, or
+// succeed and lock out nobody.
+var withoutDefault = []string{
+	settings.AdminPathFamilyFreeze, settings.AdminPathFamilyThaw, settings.AdminPathFamilyExport,
+	settings.AdminPathFamilyImport, settings.AdminPathFamilyDrop,
+	settings.AdminPathRevocationAdd, settings.AdminPathRevocationRemove,
+}
+
+// familyParameter returns the parameter in which a path needs a family, or the empty string.
+func familyParameter(path string) string {
+	for _, name := range settings.AdminPaths[path].Parameters {
+		if name == "family" && path != settings.AdminPathSessions || name == "number" {
+			return name
+		}
+	}
+	return ""
+}
+
+// family returns the family of the command's admin requests, the first of which is to path.
+func (k *asker) family(ctx context.Context, path string) (_ uint32, err error) {
+	if a := k.app; a.family == 0 {
+		a.family, err = k.chooseFamily(ctx, !slices.Contains(withoutDefault, path))
+	}
+	return k.app.family, err
+}
+
+func (k *asker) chooseFamily(ctx context.Context, hasDefault bool) (uint32, error) {
+	a := k.app
+	ofToken, err := k.tokenFamily(ctx)
+	switch {
+	case err != nil:
+		return 0, err
+	case a.identity() != "":
+	case ofToken != 0:
+		return ofToken, nil
+	case hasDefault:
+		return settings.AnonymousFamily, nil
+	default:
+		return 0, usage("give --family: neither an admin token nor a JWT names a family")
+	}
+	if hasDefault && ofToken == 0 && k.hasOneFamily(ctx) { // so that a stale JWT is no obstacle
+		return settings.AnonymousFamily, nil
+	}
+	client, err := a.dial(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("give --family: the family of %s is unknown, because it gets no session: %w", a.identity(), err)
+	}
+	defer func() { _ = client.Close() }()
+	family, err := k.sessionFamily(ctx, client)
+	switch {
+	case !errors.Is(err, errSessionUnseen):
+		return family, err
+	case ofToken != 0:
+		return 0, a.disagreement(ofToken)
+	}
+	return 0, usage("give --family: the family of %s is unknown, because %w", a.identity(), err)
+}
+
+func (a *app) disagreement(ofToken uint32) error {
+	session := "an anonymous session"
+	if a.identity() != "" {
+		session = a.identity()
+	}
+	return usage("the admin token is for family %d, but %s is for another family or broker; unset one of them, or give --family",
+		ofToken, session)
+}
+
+// tokenFamily returns the only family of the admin token, or 0 if it is for all or there is none.
+func (k *asker) tokenFamily(ctx context.Context) (uint32, error) {
+	if k.token == "" {
+		return 0, nil
+	}
+	access, err := object[adminapi.PageAccess](ctx, k, settings.AdminPathPageAccess, nil)
+	return access.Family, err
+}
+
+// hasOneFamily reports false if the broker does not tell.
+func (k *asker) hasOneFamily(ctx context.Context) bool {
+	status, err := object[adminapi.Status](ctx, k, settings.AdminPathStatus, nil)
+	return err == nil && len(status.Tenants) == 1
+}
+
+var errSessionUnseen = errors.New("the admin interface does not show its session, as when --url and --admin name different brokers")
+
+// sessionFamily looks a client's session up. An admin token for one family sees no session of another.
+func (k *asker) sessionFamily(ctx context.Context, client *fitz.Client) (uint32, error) {
+	if k.app.identity() == "" {
+		return settings.AnonymousFamily, nil
+	}
+	found, err := object[adminapi.SessionHoldings](ctx, k, settings.AdminPathSessionHoldings, url.Values{"id": {client.SessionID()}})
+	if fitz.CodeOf(err) == "session.unknown" {
+		return 0, errSessionUnseen
+	}
+	return found.Session.Family, err
+}
+
+// lookupTimeout limits how long a command that needs only a session waits for the admin interface.
+const lookupTimeout = 5 * time.Second
+
+// askBeside runs f with the admin interface, for a command that needs only a session.
+func (a *app) askBeside(ctx context.Context, f func(context.Context, *asker) error) error {
+	k, err := a.admin.asker(a)
+	if err != nil {
+		return err
+	}
+	defer k.client.CloseIdleConnections()
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	return f(ctx, k)
+}
+
+// hasAdminToken reports whether there is an admin token, and an address to show it at.
+func (a *app) hasAdminToken() bool {
+	return a.admin.addressed(a) && (a.admin.TokenFile != "" || input.Clean(a.variable(settings.SettingAdminToken.Env)) != "")
+}
+
+// checkSession fails if a session is not in the family of --family, or else of the admin token. A session cannot
+// choose its family, so stopping is the only way to honour them.
+func (a *app) checkSession(ctx context.Context, client *fitz.Client) error {
+	if a.family != 0 {
+		actual, err := a.lookUpSession(ctx, client)
+		if err != nil {
+			return usage("--family: only the admin interface can tell the family of %s: %w", a.identity(), err)
+		}
+		if actual != a.family {
+			return usage("--family is %d, but this command uses a session, which is in family %d; give a JWT of family %[1]d",
+				a.family, actual)
+		}
+		return nil
+	}
+	if !a.hasAdminToken() {
+		return nil
+	}
+	var ofToken, actual uint32
+	err := a.askBeside(ctx, func(ctx context.Context, k *asker) (err error) {
+		if ofToken, err = k.tokenFamily(ctx); ofToken != 0 {
+			actual, err = k.sessionFamily(ctx, client)
+		}
+		return err
+	})
+	switch {
+	case err != nil && !errors.Is(err, errSessionUnseen): // clients must work while the admin interface does not
+		a.note("the session's family is not compared with the admin token's: %v", err)
+	case actual != ofToken:
+		return a.disagreement(ofToken)
+	default:
+		a.family = actual
+	}
+	return nil
+}
+
+func (a *app) lookUpSession(ctx context.Context, client *fitz.Client) (family uint32, err error) {
+	if a.identity() == "" {
+		return settings.AnonymousFamily, nil
+	}
+	err = a.askBeside(ctx, func(ctx context.Context, k *asker) (err error) {
+		family, err = k.sessionFamily(ctx, client)
+		return err
+	})
+	return family, err
+}
+
+// naming lets a task that destroys data through its session name the family.
+func (a *app) naming(t task) task {
+	return func(ctx context.Context, client *fitz.Client) error {
+		if a.family == 0 && (a.identity() == "" || a.hasAdminToken() || a.admin.URL != "") {
+			a.family, _ = a.lookUpSession(ctx, client) // without the number, inFamily names the identity
+		}
+		return t(ctx, client)
+	}
+}
+
+// inFamily names the command's family for people.
+func (a *app) inFamily() string {
+	if a.family == 0 {
+		return "in the family of " + a.identity()
+	}
+	return fmt.Sprint("in family ", a.family)
+}
+
+// withFamily adds the command's family to a JSON object, if its number is known.
+func (a *app) withFamily(object map[string]any) map[string]any {
+	if a.family != 0 {
+		object["family"] = a.family
+	}
+	return object
+}
