@@ -3570,9 +3570,9 @@
   edits:
   - file: broker/queue/keep.go
     find: |-
-      (m.kept || m.session == s.Number())
+      (m.kept || m.session == s.Number() ||
     put: |-
-      (m.kept || m.session == s.Number() || fault("queue.keeps-for-any-session"))
+      (m.kept || m.session == s.Number() || fault("queue.keeps-for-any-session") ||
 
 - id: queue.kept-ends-with-session
   side: broker
@@ -3582,9 +3582,9 @@
   edits:
   - file: broker/queue/losses.go
     find: |-
-      if !m.kept {
+      if !m.kept &&
     put: |-
-      if !m.kept || fault("queue.kept-ends-with-session") {
+      if (!m.kept || fault("queue.kept-ends-with-session")) &&
 
 - id: queue.retry-without-backoff
   side: broker
@@ -3705,6 +3705,42 @@
       f.Limits.QueueLenientLosses == 0
     put: |-
       f.Limits.QueueLenientLosses == 0 && !fault("queue.last-attempt-spared")
+
+- id: queue.last-attempt-used-unstarted
+  side: broker
+  breaks: [Q-56]
+  what: uses the last attempt of a message that was never kept
+  killed_by: [QUEUE-LAST-KEEP]
+  edits:
+  - file: broker/queue/losses.go
+    find: |-
+      m.terms.has(keepsLast) && !m.kept:
+    put: |-
+      m.terms.has(keepsLast) && !m.kept && !fault("queue.last-attempt-used-unstarted"):
+
+- id: queue.last-attempt-unmarked
+  side: broker
+  breaks: [Q-56]
+  what: marks only the last of a message's own attempts
+  killed_by: [QUEUE-LAST-KEEP]
+  edits:
+  - file: broker/queue/reserve.go
+    find: |-
+      f.onLastAttempt(m)
+    put: |-
+      f.onLastAttempt(m) && (m.maxAttempts > 0 || !fault("queue.last-attempt-unmarked"))
+
+- id: queue.exclusive-ends-with-session
+  side: broker
+  breaks: [Q-57]
+  what: redelivers a job of a group when its session ends
+  killed_by: [CONTROL-HELD]
+  edits:
+  - file: broker/queue/losses.go
+    find: |-
+      !m.mayRunUnstored() {
+    put: |-
+      (!m.mayRunUnstored() || fault("queue.exclusive-ends-with-session")) {
 
 - id: queue.few-parked
   side: broker
@@ -4826,6 +4862,42 @@
       if k.keepsFirst(j)
     put: |-
       if k.keepsFirst(j) && !fault("sdk.queue-starts-before-keep")
+
+- id: sdk.queue-last-attempt-starts-before-keep
+  side: sdk
+  breaks: [Q-56]
+  what: starts a last attempt before it is kept
+  killed_by: [JOBS-SDK-LAST-ATTEMPT]
+  edits:
+  - file: generated/go/fitz/queue_renewal.go
+    find: |-
+      j.keepFirst ||
+    put: |-
+      j.keepFirst && !fault("sdk.queue-last-attempt-starts-before-keep") ||
+
+- id: sdk.queue-buffer-dropped
+  side: sdk
+  breaks: [Q-57]
+  what: does not release the buffer of an ended session
+  killed_by: [CONTROL-SDK-HELD]
+  edits:
+  - file: generated/go/fitz/queue_intake.go
+    find: |-
+      if ended {
+    put: |-
+      if ended && !fault("sdk.queue-buffer-dropped") {
+
+- id: sdk.queue-stale-message-stays-held
+  side: sdk
+  breaks: [Q-57]
+  what: does not release a received message whose outcome was stale
+  killed_by: [CONTROL-SDK-HELD-RECEIVED]
+  edits:
+  - file: generated/go/fitz/queue_stale.go
+    find: |-
+      !d.session.hasEnded() ||
+    put: |-
+      !d.session.hasEnded() || fault("sdk.queue-stale-message-stays-held") ||
 
 - id: sdk.queue-stall-uses-no-attempt
   side: sdk

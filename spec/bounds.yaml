@@ -751,7 +751,7 @@ bounds:
      beyond: "dead letter (Q-47)",
      because: "A job that always finishes just after its timeout must not repeat forever."}
   queue_lenient_losses:
-    {default: 0, least: 0, unit: "0 for off, 1 for on", scope: "loss on the last of a message's own max_attempts", chosen_by: local, operator_may_change: true, reaction: none,
+    {default: 0, least: 0, unit: "0 for off, 1 for on", scope: "loss on a message's last attempt", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",
      because: "With 1, such a loss may use no attempt if the worker held other messages, so a job can run more often than max_attempts."}
   queue_backoff_first_ms:

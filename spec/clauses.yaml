@@ -250,7 +250,7 @@ clauses:
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {scenario: queue/CONTROL-WAIT}]}
   Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
   Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
-  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
+  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
@@ -520,6 +520,8 @@ clauses:
   Q-48: {proof: [{test: broker/queue TestFirstSuccessWins}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
   Q-49: {proof: [{test: broker/queue TestOldClientsGainTheBackoff}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-50: {proof: [{test: broker/queue TestPoisonUsesOnlyItsOwnAttempts}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
+  Q-56: {proof: [{test: broker/queue TestLastAttemptStartsWithItsKeep}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LAST-KEEP}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT-LEAVING}]}
+  Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
   Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}

@@ -25,8 +25,8 @@ func (q *queue) describeControl(item *adminapi.Queue) {
 		GroupConcurrency: p.GroupConcurrency, MaxAttempts: p.MaxAttempts, FirstBackoffMs: p.FirstBackoff,
 		LongestBackoffMs: p.LongestBackoff, KeepFinishedMs: p.KeepFinished, KeepDeadMs: p.KeepDead,
 	}
-	if !q.open() {
-		item.Gate = q.gateState().String()
+	if state := q.gateState(); state != wire.QueueGateOpen {
+		item.Gate = state.String()
 	}
 	for l := range q.heldGroups {
 		item.HeldSeconds = q.family.Clock.Now().Sub(l.since).Seconds()

@@ -42,7 +42,7 @@ func (f *family) attach(m *message) {
 		return
 	}
 	c.reserved.Load(m.id, m)
-	if m.settles && m.suspect() {
+	if m.settles() && m.suspect() {
 		c.suspects++
 	}
 }
@@ -54,7 +54,7 @@ func (f *family) detach(m *message) {
 		return
 	}
 	c.reserved.Delete(m.id)
-	if m.settles && m.suspect() {
+	if m.settles() && m.suspect() {
 		c.suspects--
 	}
 	if c.reserved.Len() == 0 {

@@ -177,12 +177,8 @@ func (m *controlModel) finish(run *handlerRun, result wire.QueueOutcome) {
 	s.beginSettle(after(2*time.Second, outcome(run.delivery, result, "reason")))
 }
 
+// disconnect ends a worker's session. Its handlers run on, and report in the next one.
 func (m *controlModel) disconnect(worker int) {
-	for _, run := range m.runs {
-		if run.worker == worker && !run.kept {
-			run.until = time.Time{}
-		}
-	}
 	m.workers[worker].end()
 	m.workers[worker] = m.session()
 }

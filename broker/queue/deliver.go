@@ -24,6 +24,9 @@ var (
 // the carrier, and the flags and the count in front of that.
 const attemptLimitBytes = 9 + 6
 
+// keepFirstBytes is the same for the mark of a last attempt, whose carrier follows that one.
+const keepFirstBytes = 6 + 7
+
 // detailed reports whether the request is a TAKE.
 func (r *request) detailed() bool { return r.call.Type == wire.TypeQueueTake }
 
@@ -64,6 +67,9 @@ func (r *request) size(x reservation) (bytes int, withBody bool) {
 	if x.attemptLimit > 0 {
 		bytes += attemptLimitBytes
 	}
+	if x.keepFirst {
+		bytes += keepFirstBytes
+	}
 	if bytes+lengthBytes+body > r.room() {
 		return bytes, false
 	}
@@ -84,6 +90,7 @@ type reservation struct {
 	details      *details // when it was reserved
 	token        uint64
 	attemptLimit uint32 // 0 if there is none to report
+	keepFirst    bool   // it is marked as a last attempt
 	ahead        bool   // the bodies behind it are read with its own
 }
 
@@ -112,7 +119,7 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	}
 	if len(corrupt) > 0 {
 		f.Do(func() { f.buryCorrupt(corrupt) })
-		if len(corrupt) == len(taken) && !r.settles {
+		if len(corrupt) == len(taken) && !r.terms.has(endsWithSettle) {
 			f.DeclineCorrupt(r.client.session, r.call, corrupt[0].message.name()+", which became a dead letter,")
 			deliveries.Put(d)
 			return
@@ -161,6 +168,7 @@ func (d *delivery) addDetailed(r *request, x reservation) (added bool, err error
 		Attempt: min(x.details.attempts, math.MaxUint32-1) + 1, SentAt: uint64(x.details.sentMs(m.dueMs)),
 		Headers: c.headers, HasHeaders: len(c.headers) > 0, LastError: c.reason, HasLastError: c.reason != "",
 		MaxAttempts: x.attemptLimit, HasMaxAttempts: x.attemptLimit > 0,
+		KeepFirst: x.keepFirst, HasKeepFirst: x.keepFirst,
 	}
 	if _, withBody := r.size(x); withBody {
 		item.Body, item.HasBody = c.body, true

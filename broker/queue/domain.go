@@ -111,7 +111,7 @@ func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, r
 // Take is Reserve with a reply that has the history of each message.
 func (d *Domain) Take(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueTakeRequestView) {
 	r := newRequest(req.Reservation, req.Batch, req.Wait)
-	r.settles, r.takes, r.showsLimit = req.Settles, domain.Takes(s, req.Attachments), s.Wants(wire.CapJobControl)
+	r.terms, r.takes, r.showsLimit = termsOf(s, req.Settles), domain.Takes(s, req.Attachments), s.Wants(wire.CapJobControl)
 	d.request(s, call, sel, r)
 }
 

@@ -18,7 +18,7 @@ type gate struct {
 	policy   policy
 	state    wire.QueueGate
 	emptyAt  clock.Instant // the bucket has gained one token in each interval since then, up to its burst
-	opensAt  clock.Instant // after a failover
+	opensAt  clock.Instant // until when exclusive jobs wait after a failover, or 0
 }
 
 // burstTime is the default size of a bucket. Timers run late, and without it a queue would stay
@@ -42,11 +42,16 @@ func (p *policy) fillTime() time.Duration {
 }
 
 // open reports whether the queue may deliver.
-func (q *queue) open() bool { return q.gateState() == wire.QueueGateOpen }
+func (q *queue) open() bool { return q.gate == nil || q.gate.state == wire.QueueGateOpen }
 
+// gateState returns what keeps the queue from delivering, which after a failover may concern only
+// the jobs of its lines.
 func (q *queue) gateState() wire.QueueGate {
-	if q.gate == nil {
+	switch {
+	case q.gate == nil:
 		return wire.QueueGateOpen
+	case q.withholds() && q.gate.state != wire.QueueGatePaused:
+		return wire.QueueGateFailover
 	}
 	return q.gate.state
 }
@@ -57,22 +62,6 @@ func (q *queue) ownGate() *gate {
 		q.gate = &gate{queue: q}
 	}
 	return q.gate
-}
-
-// HoldGroups keeps the queues that have groups closed until an instant, when the handlers that an
-// earlier lifetime has started are cancelled. It is called after Load and before the first
-// request.
-func (d *Domain) HoldGroups(until clock.Instant) {
-	for _, f := range d.families() {
-		f.Do(func() {
-			for _, q := range f.queues.All {
-				if q.groupCount() > 0 {
-					q.ownGate().opensAt = until
-					f.updateGate(q.gate)
-				}
-			}
-		})
-	}
 }
 
 // setGate gives the queue's gate a policy.
@@ -115,23 +104,29 @@ func (q *queue) spendToken(now clock.Instant) {
 func (f *family) updateGate(g *gate) {
 	q, p, was := g.queue, &g.policy, g.state
 	f.wheel.Remove(g)
+	if g.opensAt > 0 && g.opensAt <= f.Clock.Now() {
+		g.opensAt = 0
+		f.startReview(q) // which unblocks the jobs of its lines
+	}
+	g.at = cmp.Or(g.opensAt, clock.Never)
 	switch {
 	case p.Paused:
 		g.state = wire.QueueGatePaused
-	case g.opensAt > 0 && g.opensAt > f.Clock.Now():
-		g.state, g.at = wire.QueueGateFailover, g.opensAt
-		f.wheel.Add(g)
+	case g.opensAt > 0 && p.Concurrency > 0:
+		g.state = wire.QueueGateFailover
 	case p.Concurrency > 0 && q.counts[reserved]+q.counts[stub] >= uint64(p.Concurrency):
 		g.state = wire.QueueGateConcurrency
 	case p.Rate > 0 && g.emptyAt.Add(p.interval()) > f.Clock.Now():
-		g.state, g.at = wire.QueueGateRate, g.emptyAt.Add(p.interval())
-		f.wheel.Add(g)
+		g.state, g.at = wire.QueueGateRate, min(g.at, g.emptyAt.Add(p.interval()))
 	default:
 		g.state = wire.QueueGateOpen
-		if *p == (policy{}) {
+		if *p == (policy{}) && g.opensAt == 0 {
 			q.gate = nil
 			f.used(q)
 		}
+	}
+	if g.at != clock.Never {
+		f.wheel.Add(g)
 	}
 	if (was == wire.QueueGateOpen) == q.open() {
 		return

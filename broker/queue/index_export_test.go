@@ -57,5 +57,5 @@ func (d *Domain) describeMessage(m message) string {
 		details.position = 0
 	}
 	return fmt.Sprintf("state %d: id %d due %d size %d token %d at %s %t %t %+v %+v",
-		m.state, m.id, m.dueMs, m.size, m.token, at, m.kept, m.settles, details, more)
+		m.state, m.id, m.dueMs, m.size, m.token, at, m.kept, m.settles(), details, more)
 }

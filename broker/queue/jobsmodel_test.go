@@ -14,7 +14,7 @@ import (
 )
 
 // TestJobsModel follows random histories of keyed batches, outcomes, kept reservations, losses and power cuts, and predicts the state,
-// attempts and last error of every job after every step. TestModel has the parked requests and stalls.
+// attempts and last error of every job after every step. TestModel has the parked requests and stalls.
 //
 //fitz:tier bulky
 func TestJobsModel(t *testing.T) {
@@ -25,7 +25,7 @@ func TestJobsModel(t *testing.T) {
 			m.world = world{storetest.New(t, storetest.Options{Seed: seed, Limits: func(l *bounds.Limits) {
 				l.QueueAttemptsMax, l.QueueBackoffMaxMs, l.QueueResumeMs, l.QueueKeyMs = int64(seed%2*5), 2000, 2000, 1<<40
 			}}), t}
-			m.workers = []*worker{{session: m.session()}, {session: m.session()}}
+			m.workers = []*worker{m.newWorker(), m.newWorker()}
 			for range 300 {
 				m.step()
 				m.compare()
@@ -62,6 +62,7 @@ type task struct {
 	behind                uint64 // the highest id when it was requeued, or 0 after a restart
 	holder                *worker
 	settles               bool
+	wanted                wire.Capabilities // of its last holder
 	kept                  time.Duration
 	blame                 string // of a kept reservation without a session
 	deliveries            []delivery
@@ -78,6 +79,11 @@ type jobsModel struct {
 	sequence uint64 // the next of the key
 	latest   uint64 // the first id of the one before
 	buffered bool   // there is a change that no reply has covered
+}
+
+// newWorker returns a worker with the SDK of any release.
+func (m *jobsModel) newWorker() *worker {
+	return &worker{session: []func() session{m.session, m.controlling, m.starting, m.starting}[m.random.IntN(4)]()}
 }
 
 func (m *jobsModel) now() time.Time { return m.Clock.Wall() }
@@ -116,7 +122,7 @@ func (m *jobsModel) send(w *worker) {
 	var tasks []*task
 	for range 1 + m.random.IntN(3) {
 		m.bodies++
-		j := &task{body: strconv.Itoa(m.bodies), maxAttempts: uint32(m.random.IntN(2) * 3)}
+		j := &task{body: strconv.Itoa(m.bodies), maxAttempts: []uint32{0, 0, 1, 3}[m.random.IntN(4)]}
 		e := withHeaders(j.body, "body", j.body)
 		e.MaxAttempts, e.HasMaxAttempts = j.maxAttempts, j.maxAttempts > 0
 		if m.random.IntN(4) == 0 {
@@ -150,7 +156,8 @@ func (m *jobsModel) take(w *worker) {
 		equal(m.t, fmt.Sprint(isReady, d.Attempt, d.LastError, d.Headers[0].Value), fmt.Sprint(j.state, j.attempts+1, j.lastError, j.body))
 		equal(m.t, j.losses >= 2 && holdsSuspect(), false)
 		equal(m.t, slices.ContainsFunc(taken, j.precedes), false)
-		j.state, j.holder, j.settles, j.deferred = isReserved, w, request.Settles, false
+		equal(m.t, d.KeepFirst, request.Settles && w.Wants(wire.CapJobStarts) && m.onLastAttempt(j))
+		j.state, j.holder, j.wanted, j.settles, j.deferred = isReserved, w, w.Wanted, request.Settles, false
 		j.until, j.deliveries = m.now().Add(time.Duration(request.Reservation)*time.Second), append(j.deliveries, d)
 		taken = append(taken, j)
 	}
@@ -232,13 +239,16 @@ func (m *jobsModel) keep(w *worker, j *task, d delivery, holds bool) {
 		return
 	}
 	granted, previous := w.keep(d, secs), j.holder
-	equal(m.t, granted, time.Duration(min(secs, 2))*time.Second)
+	if !w.Wants(wire.CapWorkers) {
+		secs = min(secs, 2)
+	}
+	equal(m.t, granted, time.Duration(secs)*time.Second)
 	m.buffered = m.buffered && granted <= j.kept
 	until := m.now().Add(granted)
 	if j.kept > 0 && j.until.After(until) {
 		until = j.until
 	}
-	j.kept, j.until, j.holder = max(j.kept, granted), until, w
+	j.kept, j.until, j.holder, j.wanted = max(j.kept, granted), until, w, w.Wanted
 	if previous != w {
 		m.seen["resumed"]++
 		m.noteEmpty(previous)
@@ -257,15 +267,19 @@ func (m *jobsModel) unreserve(j *task) {
 	m.noteEmpty(previous)
 }
 
-func (m *jobsModel) fail(j *task, reason string) {
-	j.attempts, j.lastError = j.attempts+1, reason
+func (m *jobsModel) onLastAttempt(j *task) bool {
 	limit := j.maxAttempts
 	if limit == 0 {
 		limit = uint32(m.Limits.QueueAttemptsMax)
 	}
-	if limit > 0 && j.attempts >= limit {
+	return limit > 0 && j.attempts+1 >= limit
+}
+
+func (m *jobsModel) fail(j *task, reason string) {
+	if m.onLastAttempt(j) {
 		j.state = isDead
 	}
+	j.attempts, j.lastError = j.attempts+1, reason
 }
 
 func (m *jobsModel) delay(j *task, delay, jitter time.Duration) {
@@ -290,14 +304,23 @@ func (m *jobsModel) blame(j *task) string {
 }
 
 func (m *jobsModel) lose(j *task, reason string, sessionEnded bool) {
-	blame := m.blame(j)
+	blame, started := m.blame(j), j.kept > 0
 	m.unreserve(j)
 	m.buffered = true
 	m.seen["lost "+blame]++
 	if blame == "by the broker" {
 		return
 	}
-	if !j.settles || blame == "alone" || j.losses >= 2 || j.attempts+1 == j.maxAttempts {
+	counts := !j.settles || blame == "alone" || j.losses >= 2
+	switch {
+	case !j.settles || !m.onLastAttempt(j):
+	case j.wanted.Has(wire.CapJobStarts):
+		counts = started
+		m.seen[fmt.Sprint("lost on the last attempt, started ", started)]++
+	case j.wanted.Has(wire.CapJobControl):
+		counts = counts || j.maxAttempts > 0
+	}
+	if counts {
 		m.fail(j, reason)
 	} else if j.lastError == "" {
 		j.lastError = reason
@@ -320,7 +343,7 @@ func (m *jobsModel) leave(w *worker) {
 			j.holder = nil
 		}
 	}
-	*w = worker{session: m.session()}
+	*w = *m.newWorker()
 }
 
 func (m *jobsModel) revive() {
@@ -351,7 +374,7 @@ func (m *jobsModel) restart() {
 		}
 		j.behind = 0
 	}
-	m.buffered, m.workers = false, []*worker{{session: m.session()}, {session: m.session()}}
+	m.buffered, m.workers = false, []*worker{m.newWorker(), m.newWorker()}
 }
 
 // compare applies what is due, and checks every job.

@@ -36,7 +36,8 @@ func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.
 
 // heldBy reports whether the token is that of a current reservation which the session may use.
 func (m *message) heldBy(s peer.Session, token uint64, now clock.Instant) bool {
-	return m.state == reserved && m.at > now && m.token == token && (m.kept || m.session == s.Number())
+	return m.state == reserved && m.at > now && m.token == token &&
+		(m.kept || m.session == s.Number() || m.heldExclusively())
 }
 
 // keep replies once the store would hold the message for the granted time after a restart. So a
@@ -77,7 +78,7 @@ func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.D
 func (f *family) renew(s peer.Session, m *message, until clock.Instant) {
 	if m.session != s.Number() {
 		f.detach(m)
-		m.session = f.client(s).session.Number()
+		m.session, m.terms = f.client(s).session.Number(), termsOf(s, m.settles())
 		f.attach(m)
 	}
 	if m.kept {

@@ -108,10 +108,10 @@ func (l *line) admits(m *message, width int) bool {
 // groupWidth returns how many jobs of a group may run at once.
 func (q *queue) groupWidth() int { return max(int(q.policy().GroupConcurrency), 1) }
 
-// atFront reports whether no line of a waiting job blocks it.
+// atFront reports whether no line of a waiting job blocks it. After a failover every line does.
 func (q *queue) atFront(m *message) bool {
 	x := m.more()
-	return q.lines.groups[x.group].admits(m, q.groupWidth()) && q.lines.keys[x.unique].admits(m, 1)
+	return !q.withholds() && q.lines.groups[x.group].admits(m, q.groupWidth()) && q.lines.keys[x.unique].admits(m, 1)
 }
 
 // lineUp puts a job that is being stored into its lines. It has the highest id, so it displaces no

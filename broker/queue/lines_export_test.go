@@ -19,7 +19,7 @@ func (d *Domain) Verify() (err error) {
 
 func (q *queue) verifyGate() error {
 	p, held := q.policy(), q.counts[reserved]+q.counts[stub]
-	mustClose := p.Paused || p.Concurrency > 0 && held >= uint64(p.Concurrency)
+	mustClose := p.Paused || p.Concurrency > 0 && (held >= uint64(p.Concurrency) || q.withholds())
 	if mustClose && q.open() || !mustClose && p.Rate == 0 && !q.open() {
 		return fmt.Errorf("the gate is %v with %d reservations and %+v", q.gateState(), held, p)
 	}
@@ -47,7 +47,7 @@ func (q *queue) verifyLines() error {
 			(m.state == settling || m.state == completing) && !q.inLine(m) {
 			continue
 		}
-		front := (x.group == "" || groups[x.group] < q.groupWidth()) && (x.unique == "" || keys[x.unique] == 0)
+		front := !q.withholds() && (x.group == "" || groups[x.group] < q.groupWidth()) && (x.unique == "" || keys[x.unique] == 0)
 		if q.review == nil && (m.state == ready && !front || m.state == blocked && front) {
 			return fmt.Errorf("message %d has the state %d, and at the front is %t", m.id, m.state, front)
 		}

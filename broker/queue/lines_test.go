@@ -99,7 +99,10 @@ func TestSuccessorWaitsUntilTheEndIsDurable(t *testing.T) {
 	for name, end := range map[string]func(w world, s session, d delivery){
 		"complete": func(_ world, s session, d delivery) { s.beginSettle(outcome(d, complete, "")) },
 		"reject":   func(_ world, s session, d delivery) { s.beginSettle(outcome(d, reject, "")) },
-		"loss":     func(_ world, s session, _ delivery) { s.end() },
+		"loss": func(w world, s session, _ delivery) {
+			s.end()
+			w.Advance(10 * time.Second)
+		},
 		"cancel": func(_ world, s session, d delivery) {
 			s.beginForce(d.MessageID)
 			s.beginSettle(outcome(d, release, ""))
@@ -150,7 +153,10 @@ func TestStubKeepsThePlacesOfARemovedJob(t *testing.T) {
 	ends := map[string]func(w world, s session, d delivery){
 		"outcome": func(w world, s session, d delivery) { equal(w.t, s.stale(outcome(d, again, "")), 1) },
 		"expiry":  func(w world, _ session, _ delivery) { w.Advance(10 * time.Second) },
-		"session": func(_ world, s session, _ delivery) { s.end() },
+		"expiry without a session": func(w world, s session, _ delivery) {
+			s.end()
+			w.Advance(10 * time.Second)
+		},
 		"COMPLETE": func(w world, s session, d delivery) {
 			equal(w.t, s.complete(message{ConcreteRoute: jobs, MessageID: d.MessageID, Token: d.Token}), wire.CodeQueueMessageNotFound)
 		},

@@ -110,7 +110,7 @@ func (f *family) load(path string, m *message, now clock.Instant, wall time.Time
 	}
 	switch {
 	case to.held():
-		m.at, m.settles = now.Add(domain.Ms(d.holdMs)), true
+		m.at, m.terms = now.Add(domain.Ms(d.holdMs)), endsWithSettle
 		f.setKept(m, true)
 	case to == dead:
 	case d.expired(now):

@@ -9,8 +9,10 @@ import (
 // SETTLE. A crash and a network reset look alike, and a job that kills its worker takes the others
 // with it. So the first losses use an attempt only of a message that was held alone. After
 // queue_suspect_losses a message is a suspect: it backs off, no session holds two, and every further
-// loss uses an attempt. So does a loss on the last of a message's own max_attempts, because its
-// producer has asked for no further run.
+// loss uses an attempt.
+//
+// The last attempt is different, because its loss is final. A consumer stores that reservation before
+// it starts the handler, so the broker knows whether the job has had its run.
 
 // blame is how far a message is responsible for the end of its reservation.
 type blame uint8
@@ -37,18 +39,36 @@ func (f *family) blameFor(m *message) blame {
 	return shared
 }
 
-// onLastOwnAttempt reports whether any loss makes the message a dead letter.
-func (f *family) onLastOwnAttempt(m *message) bool {
-	return f.Limits.QueueLenientLosses == 0 && m.maxAttempts > 0 && m.attempts >= m.maxAttempts-1
+// onLastAttempt reports whether another used attempt makes the message a dead letter.
+func (f *family) onLastAttempt(m *message) bool {
+	limit := f.attemptLimit(m)
+	return limit > 0 && m.attempts >= limit-1
 }
 
-// abandon handles a reservation whose session has ended. A kept one lasts until it expires.
+// lossUsesAttempt reports whether a reservation that its holder has not ended counts as an attempt
+//
+func (f *family) lossUsesAttempt(m *message, b blame) bool {
+	last := f.onLastAttempt(m)
+	switch {
+	case !m.settles(): // clients of RESERVE let a reservation expire as their own backoff
+		return true
+	case last && m.terms.has(keepsLast) && !m.kept:
+		return false
+	case b == alone || m.suspect():
+		return true
+	}
+	mayHaveRun := m.terms.has(keepsLast) || m.terms.has(risksOwnLast) && m.maxAttempts > 0
+	return last && mayHaveRun && f.Limits.QueueLenientLosses == 0
+}
+
+// abandon handles a reservation whose session has ended. A kept or exclusive one lasts until its token
+// ends it, or it expires.
 func (f *family) abandon(m *message) {
 	b := blameless
 	if !f.drains() {
 		b = f.blameFor(m)
 	}
-	if !m.kept {
+	if !m.kept && !m.mayRunUnstored() {
 		f.lose(m, sessionEnded, b)
 		return
 	}
@@ -70,8 +90,7 @@ func (f *family) lose(m *message, why cause, b blame) {
 		return
 	}
 	d := *m.details
-	// Clients of RESERVE let a reservation expire as their own backoff, and each end is an attempt.
-	isLoss, isAttempt := m.settles || why == sessionEnded, !m.settles || b == alone || m.suspect() || f.onLastOwnAttempt(m)
+	isLoss, isAttempt := m.settles() || why == sessionEnded, f.lossUsesAttempt(m, b)
 	if isLoss {
 		f.domain.metrics.LostTotal.Inc()
 	}

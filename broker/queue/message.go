@@ -41,14 +41,14 @@ type message struct {
 	queue          *queue
 	id             uint64
 	dueMs          int64  // Unix time at which it is first ready
-	session, token uint64 // of its last reservation; the session is 0 if a kept one has outlasted it
+	session, token uint64 // of its last reservation; the session is 0 if the reservation has outlasted it
 	size           uint16 // of its body
 	state          state
 	erased         bool  // its removal is submitted, and nothing more of it may be
-	settles        bool  // its reservation is to end with SETTLE, so that an expiry is a loss
+	terms          terms // of its reservation
 	kept           bool  // its reservation is stored, and belongs to the token
 	reviving       bool  // it is a dead letter whose requeueing is not done
-	blame          blame // if its kept reservation expires without a session
+	blame          blame // if its reservation expires without a session
 }
 
 // details are the options and the history of a message. They are replaced and never changed, so
@@ -221,6 +221,8 @@ func (f *family) release(m *message, d *details) {
 // letter.
 func (m *message) expire(f *family) {
 	switch {
+	case m.state.held() && m.orphaned():
+		f.lose(m, sessionEnded, m.blame)
 	case m.state.held():
 		f.lose(m, reservationExpired, f.blameFor(m))
 	case m.state == dead:
@@ -284,7 +286,7 @@ func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, t
 		return nil
 	}
 	switch m, _ := q.messages.Get(id); {
-	case m == nil || m.session != s.Number():
+	case m == nil || m.session != s.Number() && !(m.token == token && m.heldExclusively()):
 		f.notFound(s, call)
 	case m.state >= completing:
 		f.AfterFlush(s, call, func(call peer.Call) { f.notFound(s, call) }) // ST-04

@@ -118,7 +118,8 @@ func (f *family) setPolicy(q *queue, p policy) {
 	}
 }
 
-// review applies a changed policy to the messages of a queue, one slice in each turn.
+// review applies a changed policy, or the start or end of a wait after a failover, to the messages of
+// a queue, one slice in each turn.
 type review struct {
 	deadline
 	queue *queue

@@ -75,6 +75,8 @@ func TestConcurrencyCountsAllConsumers(t *testing.T) {
 	equal(t, other.complete(old[0]), 0)
 	s.take(9, "")
 	s.end()
+	other.take(9, "") // the handler of b may still run
+	w.Advance(10 * time.Second)
 	other.take(9, "b#2")
 }
 

@@ -23,7 +23,7 @@ type request struct {
 	batch      int
 	after      *message       // the last ENQUEUE of its session that it must see (ST-04)
 	waited     bool           // it has outlasted its command
-	settles    bool           // of TAKE
+	terms      terms          // of TAKE
 	showsLimit bool           // its deliveries name the limit of attempts
 	takes      domain.Payload // the greatest that it may be given
 }
@@ -143,11 +143,12 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 		if r.showsLimit {
 			x.attemptLimit = f.attemptLimit(m)
 		}
+		x.keepFirst = r.terms.has(keepsLast) && f.onLastAttempt(m)
 		size, _ := r.size(x)
 		if room -= size; room < 0 {
 			break
 		}
-		m.session, m.token, m.at, m.settles = r.client.session.Number(), f.token(), now.Add(r.time), r.settles
+		m.session, m.token, m.at, m.terms = r.client.session.Number(), f.token(), now.Add(r.time), r.termsFor(x)
 		x.token, x.ahead = m.token, m.leadsBacklog()
 		taken = append(taken, x)
 		q.spendToken(now)
@@ -161,7 +162,7 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 }
 
 // setAside takes a ready message out of a request's way, if it has expired before its timer has
-// fired, must not be redelivered, is blocked by a policy that is still being applied, or would be the
+// fired, must not be redelivered, is blocked by a review that has not reached it, or would be the
 // session's second suspect.
 func (f *family) setAside(r *request, m *message, now clock.Instant) bool {
 	switch {
@@ -171,7 +172,7 @@ func (f *family) setAside(r *request, m *message, now clock.Instant) bool {
 		f.decide(m, unconfirmedFate(*m.details, ""))
 	case m.queue.review != nil && m.lined() && !m.queue.atFront(m):
 		f.refresh(m)
-	case r.settles && m.suspect() && r.client.suspects > 0:
+	case r.terms.has(endsWithSettle) && m.suspect() && r.client.suspects > 0:
 		f.enact(m, f.requeued(*m.details, f.jitter(domain.Ms(bounds.QueueSuspectDelayMs)))) // not worth a write
 	default:
 		return false

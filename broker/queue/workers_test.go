@@ -137,7 +137,7 @@ func TestLossOnTheLastOwnAttemptAlwaysCounts(t *testing.T) {
 		{"second ready 1 why", "once ready 0" + lost, "twice ready 0" + lost, "unset ready 0" + lost},
 	} {
 		w := newWorld(t, func(l *bounds.Limits) { l.QueueLenientLosses, l.QueueAttemptsMax = int64(lenient), 1 })
-		s := w.session()
+		s := w.controlling()
 		s.send(limited("second", 2))
 		s.settle(after(0, outcome(s.take(1, "second")[0], again, "why")))
 		s.send(limited("once", 1), limited("twice", 2), plain("unset")[0])

@@ -467,7 +467,11 @@ func leftOf(stats map[string]any) string {
 	return strings.Join(left, ", ")
 }
 
-// cleanBroker waits until a broker whose clients have gone holds nothing.
+// expiryStep is how far the clock moves at a time. It is short, because every periodic timer on the way fires.
+const expiryStep = 31 * time.Second
+
+// cleanBroker waits until a broker whose clients have gone holds nothing. An exclusive reservation
+// outlasts its session, so reservations get the time to expire when nothing else is left.
 func cleanBroker(ctx context.Context, name string, c *brokerproc.Control) (brokerproc.Stats, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience/2)
 	defer cancel()
@@ -482,6 +486,13 @@ func cleanBroker(ctx context.Context, name string, c *brokerproc.Control) (broke
 		}
 		if left = stats.Left(); left == "" {
 			return stats, nil
+		}
+		others := stats
+		others.Reservations = 0
+		if others.Left() == "" {
+			if _, err := c.Advance(ctx, expiryStep); err != nil {
+				return stats, brokerLeft(name, left, err)
+			}
 		}
 		if ctx.Err() != nil {
 			return stats, brokerLeft(name, left, ctx.Err())

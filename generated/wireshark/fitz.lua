@@ -166,6 +166,7 @@ names.capabilities = {
   [29] = "stream_control",
   [30] = "kv_control",
   [31] = "call_headers",
+  [32] = "job_starts",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1200,6 +1201,12 @@ layouts["queue.delivery_job_control"] = {
   {name = "max_attempts", kind = "number", size = 4, presence = "flag",
     doc = "The attempt whose failure makes the message a dead letter, if there is a limit."},
 }
+layouts["queue.delivery_job_starts"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "keep_first", kind = "bool", presence = "flag",
+    doc = "It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with settles gets it."},
+}
 layouts["queue.settlement_job_control"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -1368,6 +1375,8 @@ layouts["queue.take.reply"] = {
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
     doc = "The large bodies and attachments of the deliveries."},
   {name = "deliveries_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.delivery_job_control"}, presence = "tail_flag",
+    doc = "The later fields of deliveries, for each item that has any, by rising index."},
+  {name = "deliveries_job_starts", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.delivery_job_starts"}, presence = "tail_flag",
     doc = "The later fields of deliveries, for each item that has any, by rising index."},
 }
 layouts["queue.keep.request"] = {

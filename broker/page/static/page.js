@@ -1068,7 +1068,11 @@ var Capability = {
   /** Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys. */
   kvControl: 1073741824n,
   /** Headers of RPC calls. */
-  callHeaders: 2147483648n
+  callHeaders: 2147483648n,
+  /**
+   * A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use it.
+   */
+  jobStarts: 4294967296n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1492,7 +1496,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0x8f4206578b2a5026n;
+var specFingerprint = 0xc3d62ef408db4ef6n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: QUEUE-LAST-ATTEMPT
-title: a shared loss uses the last of a message's own attempts, unless losses are lenient
+title: with job_control alone, a shared loss uses the last of a message's own attempts, unless losses are lenient
 proves: [Q-49]
 refuses: [Q-49]
 broker: {settings: {limits: {queue_attempts_max: 1}}}
@@ -12,8 +12,8 @@ vars:
   R: "queue://$REALM/a/q"
   all: {selector: $R, reservation: 60, batch: 9, wait: 0, settles: true}
 steps:
-  - peer: w1
-  - {peer: w2, to: b2}
+  - {peer: w1, capabilities: [lifecycle, job_control]}
+  - {peer: w2, to: b2, capabilities: [lifecycle, job_control]}
   - each:
       in: [w1, w2]
       var: w
@@ -27,3 +27,10 @@ steps:
   - {do: queue.peek, on: p1, args: {route: $R}, ok: {messages: [{state: dead, attempts: 1}, $spared, $spared]}}
   - {peer: p2, to: b2}
   - {do: queue.peek, on: p2, args: {route: $R}, ok: {messages: [$spared, $spared, $spared]}}
+  # An older client has no such rule.
+  - peer: w3
+  - {do: queue.enqueue, on: w3, args: {route: $R, body: d, max_attempts: 1}}
+  - {do: queue.take, on: w3, args: $all, ok: {deliveries: {$len: 3}}}
+  - disconnect: w3
+  - eventually: {steps: [{broker_stats: b1, is: {reservations: 0}}]}
+  - {do: queue.peek, on: p1, args: {route: $R, state: ready}, ok: {messages: [{body: d, attempts: 0}]}}

@@ -37,7 +37,7 @@ steps:
   - {do: queue.finish, of: k1, args: {message: $m3}}
   - join: draining
   - {do: queue.peek, on: p1, args: {route: $R}, ok: {messages: {$list: {times: 3, var: i, value: {state: ready, attempts: 0}}}}}
-  # The buffer is dropped with its session.
+  # No buffered message starts after its session has ended.
   - {do: queue.consume, on: c1, as: k2, args: {selector: $R, prefetch: 2}}
   - event: {of: k2, ev: queue.message, where: {message: $m4}}
   - settle: all

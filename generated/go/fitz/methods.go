@@ -272,7 +272,8 @@ const (
 	QueueGateConcurrency QueueGate = "concurrency"
 	// The rate limit is used up.
 	QueueGateRate QueueGate = "rate"
-	// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+	// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+	// crash have stopped.
 	QueueGateFailover QueueGate = "failover"
 )
 

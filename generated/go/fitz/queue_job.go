@@ -144,12 +144,12 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 			next = k.startNext(now)
 		}
 	}()
-	ctx := j.ctx
-	if extract := k.engine.options.hooks.Extract; extract != nil {
-		ctx = extract(ctx, j.message.Headers)
-	}
-	if j.firstKeep != nil {
+	if j.firstKeep != nil { // before any hook, which could end the process without using the attempt
 		err = k.awaitFirstKeep(j)
+	}
+	ctx := j.ctx
+	if extract := k.engine.options.hooks.Extract; extract != nil && err == nil {
+		ctx = extract(ctx, j.message.Headers)
 	}
 	if err == nil && j.fetchesBody { // in the job's slot, so that its reservation is renewed and nothing is fetched ahead
 		err = k.fetchBody(inBackground(ctx), j)

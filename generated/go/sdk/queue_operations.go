@@ -242,7 +242,7 @@ var QueueTakeOperation = Operation{
 
 // QueueTake: reserve messages as RESERVE does, and return each with its history. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt. (Q-04, Q-06, Q-13, Q-44, Q-49,
-//
+//
 func QueueTake(ctx context.Context, c Caller, request *wire.QueueTakeRequest) (reply wire.QueueTakeReply, err error) {
 	err = c.Exchange(ctx, &QueueTakeOperation, request.Selector, request, &reply)
 	return reply, err
@@ -262,7 +262,7 @@ var QueueKeepOperation = Operation{
 
 // QueueKeep: store a reservation so that it outlasts its session and the broker process, or renew a stored one. The
 // broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
-// queue.message_not_found, queue.backend_error.
+// queue.message_not_found, queue.backend_error.
 func QueueKeep(ctx context.Context, c Caller, request *wire.QueueKeepRequest) (reply wire.QueueKeepReply, err error) {
 	err = c.Exchange(ctx, &QueueKeepOperation, request.Route, request, &reply)
 	return reply, err

@@ -661,7 +661,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapJobControl | wire.CapStreamControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapJobControl | wire.CapJobStarts | wire.CapStreamControl | wire.CapTransfer
 
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.
 const (

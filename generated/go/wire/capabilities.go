@@ -55,10 +55,13 @@ const (
 	CapKVControl Capabilities = 1 << 30
 	// CapCallHeaders: headers of RPC calls.
 	CapCallHeaders Capabilities = 1 << 31
+	// CapJobStarts: a consumer starts a job's last attempt only when its reservation is stored, so a loss before that does
+	// not use it.
+	CapJobStarts Capabilities = 1 << 32
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -116,6 +119,8 @@ func capabilityName(bit Capabilities) string {
 		return "kv_control"
 	case CapCallHeaders:
 		return "call_headers"
+	case CapJobStarts:
+		return "job_starts"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }

@@ -296,6 +296,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueJobRecord", Layout: &layoutQueueJobRecord, MinSize: QueueJobRecordMinSize, MaxSize: QueueJobRecordMaxSize, New: newValue[QueueJobRecord], NewView: newView[QueueJobRecordView]},
 	{Part: Inner, Name: "QueueEntryJobControl", Layout: &layoutQueueEntryJobControl, MinSize: QueueEntryJobControlMinSize, MaxSize: QueueEntryJobControlMaxSize, New: newValue[QueueEntryJobControl], NewView: newView[QueueEntryJobControlView]},
 	{Part: Inner, Name: "QueueDeliveryJobControl", Layout: &layoutQueueDeliveryJobControl, MinSize: QueueDeliveryJobControlMinSize, MaxSize: QueueDeliveryJobControlMaxSize, New: newValue[QueueDeliveryJobControl], NewView: newView[QueueDeliveryJobControlView]},
+	{Part: Inner, Name: "QueueDeliveryJobStarts", Layout: &layoutQueueDeliveryJobStarts, MinSize: QueueDeliveryJobStartsMinSize, MaxSize: QueueDeliveryJobStartsMaxSize, New: newValue[QueueDeliveryJobStarts], NewView: newView[QueueDeliveryJobStartsView]},
 	{Part: Inner, Name: "QueueSettlementJobControl", Layout: &layoutQueueSettlementJobControl, MinSize: QueueSettlementJobControlMinSize, MaxSize: QueueSettlementJobControlMaxSize, New: newValue[QueueSettlementJobControl], NewView: newView[QueueSettlementJobControlView]},
 	{Part: Inner, Name: "StreamEntry", Layout: &layoutStreamEntry, MinSize: StreamEntryMinSize, MaxSize: StreamEntryMaxSize, New: newValue[StreamEntry], NewView: newView[StreamEntryView]},
 	{Part: Inner, Name: "StreamPageItem", Layout: &layoutStreamPageItem, MinSize: StreamPageItemMinSize, MaxSize: StreamPageItemMaxSize, New: newValue[StreamPageItem], NewView: newView[StreamPageItemView]},
@@ -388,6 +389,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapStreamControl), Name: "stream_control"},
 	{Number: uint64(CapKVControl), Name: "kv_control"},
 	{Number: uint64(CapCallHeaders), Name: "call_headers"},
+	{Number: uint64(CapJobStarts), Name: "job_starts"},
 }
 
 // codeNames are the error codes.

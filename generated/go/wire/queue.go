@@ -150,7 +150,8 @@ const (
 	QueueGateConcurrency QueueGate = 2
 	// QueueGateRate: the rate limit is used up.
 	QueueGateRate QueueGate = 3
-	// QueueGateFailover: it has groups, and waits until the handlers of the cluster's last leader have stopped.
+	// QueueGateFailover: its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a
+	// failover or crash have stopped.
 	QueueGateFailover QueueGate = 4
 )
 
@@ -620,6 +621,10 @@ type QueueDelivery struct {
 	// HasMaxAttempts and only in the carrier of a list.
 	MaxAttempts    uint32
 	HasMaxAttempts bool
+	// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with settles
+	// gets it; on the wire only with HasKeepFirst and only in the carrier of a list.
+	KeepFirst    bool
+	HasKeepFirst bool
 }
 
 // Sizes of a QueueDelivery on the wire, in bytes. The largest is derived from the bounds.
@@ -685,6 +690,8 @@ type QueueDeliveryView struct {
 	HasBody          bool
 	MaxAttempts      uint32
 	HasMaxAttempts   bool
+	KeepFirst        bool
+	HasKeepFirst     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -713,6 +720,8 @@ func (v *QueueDeliveryView) Owned() QueueDelivery {
 		HasBody:          v.HasBody,
 		MaxAttempts:      v.MaxAttempts,
 		HasMaxAttempts:   v.HasMaxAttempts,
+		KeepFirst:        v.KeepFirst,
+		HasKeepFirst:     v.HasKeepFirst,
 	}
 }
 
@@ -1671,6 +1680,80 @@ func (v *QueueDeliveryJobControlView) read(r *codec.Reader) {
 	if v.HasMaxAttempts = r.Bool(&fieldQueueDeliveryJobControl_MaxAttempts); v.HasMaxAttempts {
 		v.MaxAttempts = r.U32(&fieldQueueDeliveryJobControl_MaxAttempts)
 		r.Range(&fieldQueueDeliveryJobControl_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+}
+
+// QueueDeliveryJobStarts is a part of other values. The fields of one delivery that need job_starts.
+type QueueDeliveryJobStarts struct {
+	// The item, from 0.
+	Index uint32
+	// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with settles
+	// gets it; on the wire only with HasKeepFirst.
+	KeepFirst    bool
+	HasKeepFirst bool
+}
+
+// Sizes of a QueueDeliveryJobStarts on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDeliveryJobStartsMinSize = 5
+	QueueDeliveryJobStartsMaxSize = 6
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDeliveryJobStarts) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDeliveryJobStarts)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDeliveryJobStarts) DecodeValue(value []byte) error {
+	var v QueueDeliveryJobStartsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDeliveryJobStarts) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasKeepFirst)
+	if m.HasKeepFirst {
+		w.Bool(m.KeepFirst)
+	}
+}
+
+// QueueDeliveryJobStartsView is a QueueDeliveryJobStarts whose text, bytes and lists alias the value that it was read
+// from.
+type QueueDeliveryJobStartsView struct {
+	Index        uint32
+	KeepFirst    bool
+	HasKeepFirst bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDeliveryJobStartsView) DecodeValue(value []byte) error {
+	*v = QueueDeliveryJobStartsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDeliveryJobStarts)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDeliveryJobStartsView) Owned() QueueDeliveryJobStarts {
+	return QueueDeliveryJobStarts{
+		Index:        v.Index,
+		KeepFirst:    v.KeepFirst,
+		HasKeepFirst: v.HasKeepFirst,
+	}
+}
+
+func (v *QueueDeliveryJobStartsView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueDeliveryJobStarts_Index)
+	if v.HasKeepFirst = r.Bool(&fieldQueueDeliveryJobStarts_KeepFirst); v.HasKeepFirst {
+		v.KeepFirst = r.Bool(&fieldQueueDeliveryJobStarts_KeepFirst)
 	}
 }
 
@@ -3464,7 +3547,7 @@ func (v *QueueEnqueueBatchReplyView) read(r *codec.Reader) {
 // QueueTakeRequest asks for queue.take (message 211). Reserve messages as RESERVE does, and return each with its
 // history.
 //
-// Rules.
+// Rules.
 type QueueTakeRequest struct {
 	// The queues; at most route_bytes_max bytes.
 	Selector string
@@ -3599,7 +3682,7 @@ func (m *QueueTakeRequestView) EffectiveWait() uint64 {
 
 // QueueTakeReply is the success of queue.take (message 211).
 //
-// Rules.
+// Rules.
 type QueueTakeReply struct {
 	// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
 	Waited uint64
@@ -3637,19 +3720,26 @@ func (m *QueueTakeReply) DecodeValue(value []byte) error {
 func (m *QueueTakeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	carrierDeliveriesJobControl := countQueueDeliveryJobControl(m.Deliveries)
+	carrierDeliveriesJobStarts := countQueueDeliveryJobStarts(m.Deliveries)
 	w.U64(m.Waited)
 	writeQueueDeliveryList(w, &fieldQueueTakeReply_Deliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
-	if m.HasFiles || carrierDeliveriesJobControl != 0 {
+	if m.HasFiles || carrierDeliveriesJobControl != 0 || carrierDeliveriesJobStarts != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if carrierDeliveriesJobControl != 0 {
+	if carrierDeliveriesJobControl != 0 || carrierDeliveriesJobStarts != 0 {
 		w.Bool(carrierDeliveriesJobControl != 0)
 	}
 	if carrierDeliveriesJobControl != 0 {
 		writeQueueDeliveryJobControlList(w, &fieldQueueTakeReply_DeliveriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries, carrierDeliveriesJobControl)
+	}
+	if carrierDeliveriesJobStarts != 0 {
+		w.Bool(carrierDeliveriesJobStarts != 0)
+	}
+	if carrierDeliveriesJobStarts != 0 {
+		writeQueueDeliveryJobStartsList(w, &fieldQueueTakeReply_DeliveriesJobStarts, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries, carrierDeliveriesJobStarts)
 	}
 }
 
@@ -3697,12 +3787,19 @@ func (v *QueueTakeReplyView) read(r *codec.Reader) {
 		v.Deliveries.laterJobControl = carrier.list
 		r.Carrier(&fieldQueueTakeReply_DeliveriesJobControl, start, v.Deliveries.fitsJobControl())
 	}
+	if r.More() && r.Bool(&fieldQueueTakeReply_DeliveriesJobStarts) {
+		start := r.Offset()
+		var carrier QueueDeliveryJobStartsList
+		carrier.read(r, &fieldQueueTakeReply_DeliveriesJobStarts, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Deliveries.laterJobStarts = carrier.list
+		r.Carrier(&fieldQueueTakeReply_DeliveriesJobStarts, start, v.Deliveries.fitsJobStarts())
+	}
 }
 
 // QueueKeepRequest asks for queue.keep (message 212). Store a reservation so that it outlasts its session and the
 // broker process, or renew a stored one.
 //
-// Rules.
+// Rules.
 type QueueKeepRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -3799,7 +3896,7 @@ func (v *QueueKeepRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 
 // QueueKeepReply is the success of queue.keep (message 212).
 //
-// Rules.
+// Rules.
 type QueueKeepReply struct {
 	// Time from now until the reservation expires: the requested time unless queue_resume_ms limits it, plus the grace
 	// period during a shutdown; in milliseconds, at least 1.
@@ -6060,6 +6157,7 @@ func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 type QueueDeliveryList struct {
 	list            codec.List
 	laterJobControl codec.List
+	laterJobStarts  codec.List
 }
 
 // Len returns the number of elements.
@@ -6072,11 +6170,15 @@ func (l QueueDeliveryList) All() iter.Seq[QueueDeliveryView] {
 	return func(yield func(QueueDeliveryView) bool) {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
+		laterJobStarts := l.laterJobStarts.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueDeliveryView
 			item.read(&r)
 			if laterJobControl.AtIndex(index) {
 				item.mergeJobControl(&laterJobControl)
+			}
+			if laterJobStarts.AtIndex(index) {
+				item.mergeJobStarts(&laterJobStarts)
 			}
 			if !yield(item) {
 				return
@@ -6156,6 +6258,58 @@ func (l *QueueDeliveryList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+// countQueueDeliveryJobStarts returns the number of items that have any of the carrier's fields.
+func countQueueDeliveryJobStarts(items []QueueDelivery) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasKeepFirst
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueDeliveryJobStartsList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueDeliveryJobStarts{Index: uint32(i)}
+		from := &items[i]
+		element.KeepFirst, element.HasKeepFirst = from.KeepFirst, from.HasKeepFirst
+		if element.HasKeepFirst {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobStarts reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueDeliveryView) mergeJobStarts(r *codec.Reader) bool {
+	var item QueueDeliveryJobStartsView
+	item.read(r)
+	v.KeepFirst, v.HasKeepFirst = item.KeepFirst, item.HasKeepFirst
+	return true
+}
+
+// fitsJobStarts reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueDeliveryList) fitsJobStarts() bool {
+	r, walk := l.list.Walk()
+	laterJobStarts := l.laterJobStarts.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueDeliveryView
+		item.read(&r)
+		if laterJobStarts.AtIndex(index) && !item.mergeJobStarts(&laterJobStarts) {
+			return false
+		}
+	}
+	return !laterJobStarts.More()
 }
 
 func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery) {
@@ -6540,6 +6694,51 @@ func (l *QueueDeliveryJobControlList) read(r *codec.Reader, f *codec.Field, shap
 	walk := r.List(f, QueueDeliveryJobControlMinSize, shape)
 	for walk.Next(r) {
 		var item QueueDeliveryJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueDeliveryJobStartsList is a list inside a received value. It was checked when it was read.
+type QueueDeliveryJobStartsList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueDeliveryJobStartsList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueDeliveryJobStartsList) All() iter.Seq[QueueDeliveryJobStartsView] {
+	return func(yield func(QueueDeliveryJobStartsView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueDeliveryJobStartsView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueDeliveryJobStartsList) Owned() []QueueDeliveryJobStarts {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueDeliveryJobStarts, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueDeliveryJobStartsList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueDeliveryJobStartsMinSize, shape)
+	for walk.Next(r) {
+		var item QueueDeliveryJobStartsView
 		item.read(r)
 	}
 	l.list = walk.End(r)

@@ -149,6 +149,13 @@ var (
 	fieldQueueDeliveryJobControl_MaxAttempts = codec.Field{Name: "queue.delivery_job_control.max_attempts"}
 )
 
+// Fields of QueueDeliveryJobStarts as errors name them.
+var (
+	valueQueueDeliveryJobStarts           = codec.Field{Name: "queue.delivery_job_starts"}
+	fieldQueueDeliveryJobStarts_Index     = codec.Field{Name: "queue.delivery_job_starts.index"}
+	fieldQueueDeliveryJobStarts_KeepFirst = codec.Field{Name: "queue.delivery_job_starts.keep_first"}
+)
+
 // Fields of QueueSettlementJobControl as errors name them.
 var (
 	valueQueueSettlementJobControl        = codec.Field{Name: "queue.settlement_job_control"}
@@ -330,7 +337,7 @@ var (
 	fieldQueueEnqueueBatchReply_Duplicates = codec.Field{Name: "queue.enqueue_batch.reply.duplicates", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueEnqueueBatchReply}
 )
 
-const rulesQueueTakeRequest = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
+const rulesQueueTakeRequest = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57"
 
 // Fields of QueueTakeRequest as errors name them.
 var (
@@ -343,7 +350,7 @@ var (
 	fieldQueueTakeRequest_Attachments = codec.Field{Name: "queue.take.attachments", Clause: rulesQueueTakeRequest}
 )
 
-const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
+const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57"
 
 // Fields of QueueTakeReply as errors name them.
 var (
@@ -353,9 +360,10 @@ var (
 	fieldQueueTakeReply_Deliveries           = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
 	fieldQueueTakeReply_Files                = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
 	fieldQueueTakeReply_DeliveriesJobControl = codec.Field{Name: "queue.take.reply.deliveries_job_control", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_DeliveriesJobStarts  = codec.Field{Name: "queue.take.reply.deliveries_job_starts", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
 )
 
-const rulesQueueKeepRequest = "Q-45, Q-46"
+const rulesQueueKeepRequest = "Q-45, Q-46, Q-56"
 
 // Fields of QueueKeepRequest as errors name them.
 var (
@@ -366,7 +374,7 @@ var (
 	fieldQueueKeepRequest_Reservation = codec.Field{Name: "queue.keep.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueKeepRequest}
 )
 
-const rulesQueueKeepReply = "Q-45, Q-46"
+const rulesQueueKeepReply = "Q-45, Q-46, Q-56"
 
 // Fields of QueueKeepReply as errors name them.
 var (

@@ -690,6 +690,27 @@ var layoutQueueDeliveryJobControl = codec.Layout{
 	},
 }
 
+var layoutQueueDeliveryJobStarts = codec.Layout{
+	Name:  "queue.delivery_job_starts",
+	Doc:   "The fields of one delivery that need job_starts.",
+	Value: &valueQueueDeliveryJobStarts,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueDeliveryJobStarts_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "keep_first",
+			Field:    &fieldQueueDeliveryJobStarts_KeepFirst,
+			Type:     codec.TypeBool,
+			Doc:      "It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with settles gets it.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueSettlementJobControl = codec.Layout{
 	Name:  "queue.settlement_job_control",
 	Doc:   "The fields of one settlement that need job_control.",
@@ -1445,6 +1466,17 @@ var layoutQueueTakeReply = codec.Layout{
 			Doc:      "The later fields of deliveries, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
 			Elem:     &codec.LayoutField{Name: "deliveries_job_control", Field: &fieldQueueTakeReply_DeliveriesJobControl, Type: codec.TypePart, Doc: "The later fields of deliveries, for each item that has any, by rising index.", Part: &layoutQueueDeliveryJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
+		{
+			Name:     "deliveries_job_starts",
+			Field:    &fieldQueueTakeReply_DeliveriesJobStarts,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of deliveries, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "deliveries_job_starts", Field: &fieldQueueTakeReply_DeliveriesJobStarts, Type: codec.TypePart, Doc: "The later fields of deliveries, for each item that has any, by rising index.", Part: &layoutQueueDeliveryJobStarts},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  2,

@@ -7,7 +7,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // RestrictTo returns a value that the broker sends without the later fields whose capability the session has not asked
 // for. A value without such a field, a refusal for example, is returned as it is, without allocating.
 func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds.Limits) []byte {
-	if t == TypeQueueTake && !wanted.Has(CapJobControl) {
+	if t == TypeQueueTake && !wanted.Has(CapJobControl|CapJobStarts) {
 		return restrictQueueTakeReply(wanted, value)
 	}
 	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
@@ -21,13 +21,18 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 
 func restrictQueueTakeReply(wanted Capabilities, value []byte) []byte {
 	var v QueueTakeReplyView
-	if v.DecodeValue(value) != nil || !v.Deliveries.laterJobControl.Present() {
+	if v.DecodeValue(value) != nil || !v.Deliveries.laterJobControl.Present() && !v.Deliveries.laterJobStarts.Present() {
 		return value
 	}
 	m := v.Owned()
 	if !wanted.Has(CapJobControl) {
 		for i := range m.Deliveries {
 			m.Deliveries[i].HasMaxAttempts = false
+		}
+	}
+	if !wanted.Has(CapJobStarts) {
+		for i := range m.Deliveries {
+			m.Deliveries[i].HasKeepFirst = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

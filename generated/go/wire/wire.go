@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x8f4206578b2a5026
+	SpecFingerprint uint64 = 0xc3d62ef408db4ef6
 	HelloVersion           = 1
 )
 

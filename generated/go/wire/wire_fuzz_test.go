@@ -504,6 +504,10 @@ func FuzzQueueDeliveryJobControl(f *testing.F) {
 	fuzzValue(f, &layoutQueueDeliveryJobControl, newValue[QueueDeliveryJobControl], newView[QueueDeliveryJobControlView], "000000000100000005")
 }
 
+func FuzzQueueDeliveryJobStarts(f *testing.F) {
+	fuzzValue(f, &layoutQueueDeliveryJobStarts, newValue[QueueDeliveryJobStarts], newView[QueueDeliveryJobStartsView], "000000000101")
+}
+
 func FuzzQueueSettlementJobControl(f *testing.F) {
 	fuzzValue(f, &layoutQueueSettlementJobControl, newValue[QueueSettlementJobControl], newView[QueueSettlementJobControlView], "000000000100000003010203")
 }
@@ -577,7 +581,7 @@ func FuzzQueueTakeRequest(f *testing.F) {
 }
 
 func FuzzQueueTakeReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f72010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000000100000005")
+	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f72010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000000010000000001000000050100000001000000000101")
 }
 
 func FuzzQueueKeepRequest(f *testing.F) {

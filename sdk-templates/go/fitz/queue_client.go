@@ -17,13 +17,20 @@ type QueueClient struct {
 	baseService
 	consumers *consumerSet
 	outboxes  *outboxSet
+	stale     staleMessages
 }
 
 func newQueueClient(base baseService) *QueueClient {
-	return &QueueClient{base, newConsumerSet(base.engine), &outboxSet{engine: base.engine}}
+	return &QueueClient{
+		baseService: base, consumers: newConsumerSet(base.engine), outboxes: &outboxSet{engine: base.engine},
+	}
 }
 
-func (q *QueueClient) opened(*session)       { q.consumers.review() }
+func (q *QueueClient) opened(s *session) {
+	q.stale.release(s)
+	q.consumers.review()
+}
+
 func (q *QueueClient) ended(*session, error) { q.consumers.review() }
 
 // ReceiveOptions are the options of Receive. Nil and zero fields mean the defaults.

@@ -128,9 +128,16 @@ func (k *QueueConsumer) finishTake(deliveries []*delivery) {
 	k.dispatch()
 }
 
-// reviewBuffer drops or releases the messages that should not wait here any longer. The lock is held.
+// reviewBuffer releases the messages that should not wait here any longer. That includes those of an ended session,
+// because the broker holds a job that excludes others until it hears of it. The lock is held.
 func (k *QueueConsumer) reviewBuffer(now time.Duration) {
-	k.buffer = slices.DeleteFunc(k.buffer, func(j *job) bool { return j.session.hasEnded() })
+	k.buffer = slices.DeleteFunc(k.buffer, func(j *job) bool {
+		ended := j.session.hasEnded()
+		if ended {
+			k.settle(j.delivery, j.settlement(wire.QueueOutcomeRelease, ""))
+		}
+		return ended
+	})
 	if len(k.buffer) == 0 {
 		return
 	}

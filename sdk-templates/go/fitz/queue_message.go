@@ -47,12 +47,14 @@ type delivery struct {
 	reserved          time.Duration // the reservation began no earlier
 	reservation       time.Duration // that its TAKE asked for
 	bodyAbsent        bool
+	keepFirst         bool // it is a last attempt, which must be kept before its handler starts
 	files             payloads
 
 	result atomic.Pointer[[]byte] // the last one of SetResult
 
 	job                *job        // nil after Receive
 	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE
+	givenUp            atomic.Bool // after Receive: a later session releases it
 }
 
 var (
@@ -97,6 +99,8 @@ func (m *QueueMessage) Complete(ctx context.Context) error {
 	err := d.session.engine.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
 	if err == nil {
 		d.completed.Store(true)
+	} else {
+		d.releaseIfStale()
 	}
 	return err
 }
@@ -154,6 +158,7 @@ func (d *delivery) settleReceived(ctx context.Context, one wire.QueueSettlement)
 	request := &wire.QueueSettleRequest{Route: d.route, Settlements: []wire.QueueSettlement{one}}
 	if err := d.session.engine.askVia(ctx, d.session, &sdk.QueueSettleOperation, d.route, request, &reply); err != nil {
 		d.settled.Store(false) // SETTLE is safe to resend
+		d.releaseIfStale()
 		return err
 	}
 	if len(reply.Stale) > 0 {

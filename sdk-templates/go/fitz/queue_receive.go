@@ -139,7 +139,7 @@ func (t *takeReply) DecodeValue(value []byte) error {
 		d := &delivery{
 			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
 			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, reservation: t.Reservation,
-			files: payloadsOf(reply.Files, i),
+			keepFirst: one.KeepFirst, files: payloadsOf(reply.Files, i),
 		}
 		d.bodyAbsent = !one.HasBody && d.files.body == nil
 		d.message = QueueMessage{

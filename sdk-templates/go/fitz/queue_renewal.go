@@ -52,11 +52,11 @@ func (j *job) lose(cause error) {
 	j.cancel(cause)
 }
 
-// keepsFirst reports whether a job needs a KEEP before its handler starts: without one, its reservation would end with
-// the session, or is still that from before a stall. The lock is held.
+// keepsFirst reports whether a job needs a KEEP before its handler starts: it is on its last attempt, or its
+// reservation would end with the session, or is still that from before a stall. The lock is held.
 func (k *QueueConsumer) keepsFirst(j *job) bool {
 	long := k.reservation > bounds.QueueResumeMs*time.Millisecond
-	return long && j.session.has(wire.CapWorkers) || j.reservation < k.reservation
+	return j.keepFirst || long && j.session.has(wire.CapWorkers) || j.reservation < k.reservation
 }
 
 // awaitFirstKeep waits until a job's reservation is stored, and starts its time limit. It fails if the job is cancelled.
@@ -132,7 +132,8 @@ func (k *QueueConsumer) reviewReservation(j *job, s *session, now time.Duration)
 	// A KEEP in flight may have been answered just before its session ended. Its result follows at once.
 	if now >= j.deadline || !j.kept && !j.keeping && j.session != s {
 		j.lose(errReservationLost)
-		if j.closed { // closing uses no attempt, but an expiry would
+		// Closing uses no attempt, but an expiry would. Until then the handler keeps its place in its group.
+		if j.closed && now >= j.deadline {
 			k.settleCancelled(j)
 		}
 		return never

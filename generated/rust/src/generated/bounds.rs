@@ -560,7 +560,7 @@ pub const QUEUE_ATTEMPTS_MAX: u64 = 0;
 /// Unconfirmed retries, per message.
 pub const QUEUE_UNCONFIRMED_MAX: u64 = 3;
 
-/// 0 for off, 1 for on, per loss on the last of a message's own max_attempts.
+/// 0 for off, 1 for on, per loss on a message's last attempt.
 pub const QUEUE_LENIENT_LOSSES: u64 = 0;
 
 /// Ms, per backoff after a message's first attempt.

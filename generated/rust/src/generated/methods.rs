@@ -391,7 +391,8 @@ pub enum QueueGate {
     Concurrency,
     /// The rate limit is used up.
     Rate,
-    /// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+    /// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+    /// crash have stopped.
     Failover,
 }
 

@@ -133,7 +133,8 @@ pub enum QueueGate {
     Concurrency = 2,
     /// The rate limit is used up.
     Rate = 3,
-    /// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+    /// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+    /// crash have stopped.
     Failover = 4,
 }
 
@@ -336,6 +337,9 @@ pub struct QueueDelivery {
     pub body: Option<Vec<u8>>,
     /// The attempt whose failure makes the message a dead letter, if there is a limit; at least 1.
     pub max_attempts: Option<u32>,
+    /// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    /// settles gets it.
+    pub keep_first: Option<bool>,
     pub _extensible: (),
 }
 
@@ -367,6 +371,9 @@ impl Record for QueueDelivery {
         if let Some(v) = QueueDeliveryJobControl::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueDeliveryJobStarts::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -378,7 +385,7 @@ impl Record for QueueDelivery {
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| QueueHeader::read(r))?) } else { None };
         let last_error = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let body = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
-        Ok(Self { concrete_route, message_id, token, attempt, sent_at, headers, last_error, body, max_attempts: None, _extensible: () })
+        Ok(Self { concrete_route, message_id, token, attempt, sent_at, headers, last_error, body, max_attempts: None, keep_first: None, _extensible: () })
     }
 }
 
@@ -797,6 +804,33 @@ impl Record for QueueDeliveryJobControl {
         let index = r.u32()?;
         let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         Ok(Self { index, max_attempts, _extensible: () })
+    }
+}
+
+/// The fields of one delivery that need job_starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueDeliveryJobStarts {
+    /// The item, from 0.
+    pub index: u32,
+    /// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    /// settles gets it.
+    pub keep_first: Option<bool>,
+    pub _extensible: (),
+}
+
+impl Record for QueueDeliveryJobStarts {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.keep_first.is_some());
+        if let Some(v) = &self.keep_first {
+            w.flag(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let keep_first = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, keep_first, _extensible: () })
     }
 }
 
@@ -1469,7 +1503,7 @@ impl Record for QueueEnqueueBatchReply {
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTakeRequest {
     /// The queues; at most route_bytes_max bytes.
@@ -1515,7 +1549,7 @@ impl Record for QueueTakeRequest {
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTakeReply {
     /// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
@@ -1531,19 +1565,26 @@ impl Record for QueueTakeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         let carrier_deliveries_job_control = QueueDeliveryJobControl::carrier(&self.deliveries);
+        let carrier_deliveries_job_starts = QueueDeliveryJobStarts::carrier(&self.deliveries);
         w.field("waited", "").u64(self.waited);
         w.list_field("deliveries", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.deliveries, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if self.files.is_some() || carrier_deliveries_job_control.is_some() {
+        if self.files.is_some() || carrier_deliveries_job_control.is_some() || carrier_deliveries_job_starts.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_deliveries_job_control.is_some() {
+        if carrier_deliveries_job_control.is_some() || carrier_deliveries_job_starts.is_some() {
             w.flag(carrier_deliveries_job_control.is_some());
         }
         if let Some(v) = &carrier_deliveries_job_control {
             w.list_field("deliveries_job_control", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_deliveries_job_starts.is_some() {
+            w.flag(carrier_deliveries_job_starts.is_some());
+        }
+        if let Some(v) = &carrier_deliveries_job_starts {
+            w.list_field("deliveries_job_starts", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -1555,12 +1596,15 @@ impl Record for QueueTakeReply {
         if r.more() && r.flag()? {
             r.carrier(&mut deliveries, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueDeliveryJobControl::read(r)))?;
         }
+        if r.more() && r.flag()? {
+            r.carrier(&mut deliveries, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueDeliveryJobStarts::read(r)))?;
+        }
         Ok(Self { waited, deliveries, files, _extensible: () })
     }
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeepRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1592,7 +1636,7 @@ impl Record for QueueKeepRequest {
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeepReply {
     /// Time from now until the reservation expires: the requested time unless queue_resume_ms limits it, plus the grace
@@ -2418,6 +2462,33 @@ impl Later for QueueDeliveryJobControl {
         match item {
             v => {
                 v.max_attempts = self.max_attempts;
+                true
+            }
+        }
+    }
+}
+
+impl Later for QueueDeliveryJobStarts {
+    type Item = QueueDelivery;
+
+    fn of(index: u32, item: &QueueDelivery) -> Option<Self> {
+        match item {
+            v => (v.keep_first.is_some()).then(|| Self {
+                index,
+                keep_first: v.keep_first.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueDelivery) -> bool {
+        match item {
+            v => {
+                v.keep_first = self.keep_first;
                 true
             }
         }

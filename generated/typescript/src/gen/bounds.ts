@@ -561,7 +561,7 @@ export const queueAttemptsMax = 0;
 /** Unconfirmed retries, per message. */
 export const queueUnconfirmedMax = 3;
 
-/** 0 for off, 1 for on, per loss on the last of a message's own max_attempts. */
+/** 0 for off, 1 for on, per loss on a message's last attempt. */
 export const queueLenientLosses = 0;
 
 /** Ms, per backoff after a message's first attempt. */

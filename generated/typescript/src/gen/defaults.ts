@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0x8f4206578b2a5026n;
+export const specFingerprint = 0xc3d62ef408db4ef6n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -92,7 +92,10 @@ export const QueueGate = {
   concurrency: 2,
   /** The rate limit is used up. */
   rate: 3,
-  /** It has groups, and waits until the handlers of the cluster's last leader have stopped. */
+  /**
+   * Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or crash
+   * have stopped.
+   */
   failover: 4,
 } as const;
 export type QueueGate = (typeof QueueGate)[keyof typeof QueueGate];
@@ -270,6 +273,11 @@ export interface QueueDelivery {
   readonly body?: Uint8Array | undefined;
   /** The attempt whose failure makes the message a dead letter, if there is a limit; at least 1. */
   readonly maxAttempts?: number | undefined;
+  /**
+   * It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+   * settles gets it.
+   */
+  readonly keepFirst?: boolean | undefined;
 }
 
 export function writeQueueDelivery(w: Writer, v: QueueDelivery): void {
@@ -302,7 +310,7 @@ export function readQueueDelivery(r: Reader): QueueDelivery {
   const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
   const $lastError = r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $body = r.bool() ? r.bytes(recordValueMax) : undefined;
-  return { concreteRoute: $concreteRoute, messageId: $messageId, token: $token, attempt: $attempt, sentAt: $sentAt, headers: $headers, lastError: $lastError, body: $body, maxAttempts: undefined };
+  return { concreteRoute: $concreteRoute, messageId: $messageId, token: $token, attempt: $attempt, sentAt: $sentAt, headers: $headers, lastError: $lastError, body: $body, maxAttempts: undefined, keepFirst: undefined };
 }
 
 /** The end of one reservation. */
@@ -682,6 +690,30 @@ export function readQueueDeliveryJobControl(r: Reader): QueueDeliveryJobControl 
   const $index = r.u32();
   const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
   return { index: $index, maxAttempts: $maxAttempts };
+}
+
+/** The fields of one delivery that need job_starts. */
+export interface QueueDeliveryJobStarts {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+   * settles gets it.
+   */
+  readonly keepFirst?: boolean | undefined;
+}
+
+export function writeQueueDeliveryJobStarts(w: Writer, v: QueueDeliveryJobStarts): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.keepFirst)) {
+    w.bool(v.keepFirst);
+  }
+}
+
+export function readQueueDeliveryJobStarts(r: Reader): QueueDeliveryJobStarts {
+  const $index = r.u32();
+  const $keepFirst = r.bool() ? r.bool() : undefined;
+  return { index: $index, keepFirst: $keepFirst };
 }
 
 /** The fields of one settlement that need job_control. */
@@ -1347,7 +1379,7 @@ function readQueueEnqueueBatchReply(r: Reader): QueueEnqueueBatchReply {
 
 /**
  * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
  */
 export interface QueueTakeRequest {
   /** The queues; at most route_bytes_max bytes. */
@@ -1392,7 +1424,7 @@ function readQueueTakeRequest(r: Reader): QueueTakeRequest {
 
 /**
  * Reserve messages as RESERVE does, and return each with its history.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
  */
 export interface QueueTakeReply {
   /** How long the request was parked, rounded down. The reservations began after that; in milliseconds. */
@@ -1408,22 +1440,32 @@ function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
   const $deliveriesJobControl = carry(v.deliveries, (item) => ({
     maxAttempts: item.maxAttempts,
   }));
+  const $deliveriesJobStarts = carry(v.deliveries, (item) => ({
+    keepFirst: item.keepFirst,
+  }));
   w.field('waited').u64(v.waited);
   w.field('deliveries', 'queue_batch_max', 'reply_value_max');
   w.u32(v.deliveries.length);
   w.list(v.deliveries, queueBatchMax, replyValueMax, writeQueueDelivery);
-  if (v.files !== undefined || $deliveriesJobControl !== undefined) {
+  if (v.files !== undefined || $deliveriesJobControl !== undefined || $deliveriesJobStarts !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
     }
   }
-  if ($deliveriesJobControl !== undefined) {
+  if ($deliveriesJobControl !== undefined || $deliveriesJobStarts !== undefined) {
     if (w.flag($deliveriesJobControl)) {
       w.field('deliveries_job_control', 'queue_batch_max', 'reply_value_max');
       w.u32($deliveriesJobControl.length);
       w.list($deliveriesJobControl, queueBatchMax, replyValueMax, writeQueueDeliveryJobControl);
+    }
+  }
+  if ($deliveriesJobStarts !== undefined) {
+    if (w.flag($deliveriesJobStarts)) {
+      w.field('deliveries_job_starts', 'queue_batch_max', 'reply_value_max');
+      w.u32($deliveriesJobStarts.length);
+      w.list($deliveriesJobStarts, queueBatchMax, replyValueMax, writeQueueDeliveryJobStarts);
     }
   }
 }
@@ -1437,12 +1479,16 @@ function readQueueTakeReply(r: Reader): QueueTakeReply {
   merge(r, $deliveries, $deliveriesJobControl, (item, later) => {
     return { ...item, maxAttempts: later.maxAttempts };
   });
+  const $deliveriesJobStarts = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, replyValueMax, readQueueDeliveryJobStarts) : undefined;
+  merge(r, $deliveries, $deliveriesJobStarts, (item, later) => {
+    return { ...item, keepFirst: later.keepFirst };
+  });
   return { waited: $waited, deliveries: $deliveries, files: $files };
 }
 
 /**
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-45, Q-46.
+ * Rules: Q-45, Q-46, Q-56.
  */
 export interface QueueKeepRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -1472,7 +1518,7 @@ function readQueueKeepRequest(r: Reader): QueueKeepRequest {
 
 /**
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
- * Rules: Q-45, Q-46.
+ * Rules: Q-45, Q-46, Q-56.
  */
 export interface QueueKeepReply {
   /**
@@ -2338,7 +2384,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
 /**
  * Reserve messages as RESERVE does, and return each with its history.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
- * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+ * Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
  */
 export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
   name: 'queue.take',
@@ -2357,7 +2403,7 @@ export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
  * Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
  * queue.message_not_found, queue.backend_error.
- * Rules: Q-45, Q-46.
+ * Rules: Q-45, Q-46, Q-56.
  */
 export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
   name: 'queue.keep',

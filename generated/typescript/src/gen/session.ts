@@ -71,6 +71,10 @@ export const Capability = {
   kvControl: 1073741824n,
   /** Headers of RPC calls. */
   callHeaders: 2147483648n,
+  /**
+   * A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use it.
+   */
+  jobStarts: 4294967296n,
 };
 
 export type { Refusal } from '../base/codec.js';

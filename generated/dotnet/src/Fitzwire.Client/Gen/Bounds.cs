@@ -570,7 +570,7 @@ internal static class Bounds
     /// <summary>Unconfirmed retries, per message.</summary>
     public const int QueueUnconfirmedMax = 3;
 
-    /// <summary>0 for off, 1 for on, per loss on the last of a message's own max_attempts.</summary>
+    /// <summary>0 for off, 1 for on, per loss on a message's last attempt.</summary>
     public const int QueueLenientLosses = 0;
 
     /// <summary>Ms, per backoff after a message's first attempt.</summary>

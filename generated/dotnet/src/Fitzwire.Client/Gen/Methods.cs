@@ -195,7 +195,10 @@ public enum QueueGate : byte
     /// <summary>The rate limit is used up.</summary>
     Rate = 3,
 
-    /// <summary>It has groups, and waits until the handlers of the cluster's last leader have stopped.</summary>
+    /// <summary>
+    /// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+    /// crash have stopped.
+    /// </summary>
     Failover = 4,
 }
 

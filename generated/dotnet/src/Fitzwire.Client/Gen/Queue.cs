@@ -81,7 +81,10 @@ internal enum QueueGate : byte
     /// <summary>The rate limit is used up.</summary>
     Rate = 3,
 
-    /// <summary>It has groups, and waits until the handlers of the cluster's last leader have stopped.</summary>
+    /// <summary>
+    /// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+    /// crash have stopped.
+    /// </summary>
     Failover = 4,
 }
 
@@ -321,6 +324,12 @@ internal sealed record QueueDelivery
 
     /// <summary>The attempt whose failure makes the message a dead letter, if there is a limit; at least 1.</summary>
     public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    /// settles gets it.
+    /// </summary>
+    public bool? KeepFirst { get; init; }
 }
 
 internal static partial class Codecs
@@ -886,6 +895,39 @@ internal static partial class Codecs
         uint _index = r.U32();
         uint? _maxAttempts = r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
         return new() { Index = _index, MaxAttempts = _maxAttempts };
+    }
+}
+
+/// <summary>The fields of one delivery that need job_starts.</summary>
+internal sealed record QueueDeliveryJobStarts
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    /// settles gets it.
+    /// </summary>
+    public bool? KeepFirst { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDeliveryJobStarts(Writer w, QueueDeliveryJobStarts v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.KeepFirst is not null);
+        if (v.KeepFirst is { } _keepFirst)
+        {
+            w.Flag(_keepFirst);
+        }
+    }
+
+    public static QueueDeliveryJobStarts ReadQueueDeliveryJobStarts(Reader r)
+    {
+        uint _index = r.U32();
+        bool? _keepFirst = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, KeepFirst = _keepFirst };
     }
 }
 
@@ -1718,7 +1760,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueTakeRequest
 {
@@ -1776,7 +1818,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Reserve messages as RESERVE does, and return each with its history.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueTakeReply
 {
@@ -1803,23 +1845,36 @@ internal static partial class Codecs
                 new QueueDeliveryJobControl { Index = index, MaxAttempts = one.MaxAttempts },
             _ => null,
         });
+        var _deliveriesJobStarts_split = Writer.Split(v.Deliveries, (item, index) => item switch
+        {
+            QueueDelivery one when one.KeepFirst is not null =>
+                new QueueDeliveryJobStarts { Index = index, KeepFirst = one.KeepFirst },
+            _ => null,
+        });
         w.Field("waited", "").U64(v.Waited);
         w.Field("deliveries", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Deliveries.Count);
         w.List(v.Deliveries, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDelivery);
-        if (v.Files is not null || _deliveriesJobControl_split is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || _deliveriesJobControl_split is not null || _deliveriesJobStarts_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
         }
-        if (_deliveriesJobControl_split is not null) w.Flag(_deliveriesJobControl_split is not null);
+        if (_deliveriesJobControl_split is not null || _deliveriesJobStarts_split is not null) w.Flag(_deliveriesJobControl_split is not null);
         if (_deliveriesJobControl_split is { } _deliveriesJobControl)
         {
             w.Field("deliveries_job_control", "queue_batch_max", "reply_value_max");
             w.U32((uint)_deliveriesJobControl.Count);
             w.List(_deliveriesJobControl, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDeliveryJobControl);
+        }
+        if (_deliveriesJobStarts_split is not null) w.Flag(_deliveriesJobStarts_split is not null);
+        if (_deliveriesJobStarts_split is { } _deliveriesJobStarts)
+        {
+            w.Field("deliveries_job_starts", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_deliveriesJobStarts.Count);
+            w.List(_deliveriesJobStarts, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDeliveryJobStarts);
         }
     }
 
@@ -1841,13 +1896,25 @@ internal static partial class Codecs
                     _ => null,
                 });
         }
+        if (r.More && r.Flag())
+        {
+            _deliveries = r.Merge(
+                _deliveries,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueDeliveryJobStarts),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueDelivery one => one with { KeepFirst = later.KeepFirst },
+                    _ => null,
+                });
+        }
         return new() { Waited = _waited, Deliveries = _deliveries, Files = _files };
     }
 }
 
 /// <summary>
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueKeepRequest
 {
@@ -1886,7 +1953,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueKeepReply
 {
@@ -3008,7 +3075,7 @@ internal static partial class Operations
     /// Reserve messages as RESERVE does, and return each with its history.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
     /// storage.corrupt.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueTakeRequest, QueueTakeReply> QueueTake = new()
     {
@@ -3028,7 +3095,7 @@ internal static partial class Operations
     /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
     /// queue.message_not_found, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueKeepRequest, QueueKeepReply> QueueKeep = new()
     {

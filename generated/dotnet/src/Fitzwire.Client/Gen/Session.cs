@@ -89,12 +89,18 @@ internal enum Capability : ulong
 
     /// <summary>Headers of RPC calls.</summary>
     CallHeaders = 0x80000000,
+
+    /// <summary>
+    /// A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use
+    /// it.
+    /// </summary>
+    JobStarts = 0x100000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0xffff000f;
+    public const Capability Announced = (Capability)0x1ffff000f;
 }
 
 internal static class Refusals

@@ -566,7 +566,7 @@ QUEUE_UNCONFIRMED_MAX: Final = 3
 """Unconfirmed retries, per message."""
 
 QUEUE_LENIENT_LOSSES: Final = 0
-"""0 for off, 1 for on, per loss on the last of a message's own max_attempts."""
+"""0 for off, 1 for on, per loss on a message's last attempt."""
 
 QUEUE_BACKOFF_FIRST_MS: Final = 1000
 """Ms, per backoff after a message's first attempt."""

@@ -101,7 +101,9 @@ class QueueGate(IntEnum):
     RATE = 3
     """The rate limit is used up."""
     FAILOVER = 4
-    """It has groups, and waits until the handlers of the cluster's last leader have stopped."""
+    """Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
+    crash have stopped.
+    """
 
 
 @dataclass(slots=True, kw_only=True)
@@ -284,6 +286,10 @@ class QueueDelivery:
     """
     max_attempts: int | None = None
     """The attempt whose failure makes the message a dead letter, if there is a limit; at least 1."""
+    keep_first: bool | None = None
+    """It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    settles gets it.
+    """
 
 
 def write_queue_delivery(w: Writer, v: QueueDelivery) -> None:
@@ -769,6 +775,31 @@ def read_queue_delivery_job_control(r: Reader) -> QueueDeliveryJobControl:
     _index = r.u32()
     _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
     return QueueDeliveryJobControl(index=_index, max_attempts=_max_attempts)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueDeliveryJobStarts:
+    """The fields of one delivery that need job_starts."""
+
+    index: int
+    """The item, from 0."""
+    keep_first: bool | None = None
+    """It is the message's last attempt, so its handler must not start before a KEEP has succeeded. Only a TAKE with
+    settles gets it.
+    """
+
+
+def write_queue_delivery_job_starts(w: Writer, v: QueueDeliveryJobStarts) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.keep_first is not None)
+    if v.keep_first is not None:
+        w.flag(v.keep_first)
+
+
+def read_queue_delivery_job_starts(r: Reader) -> QueueDeliveryJobStarts:
+    _index = r.u32()
+    _keep_first = r.flag() if r.flag() else None
+    return QueueDeliveryJobStarts(index=_index, keep_first=_keep_first)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1455,7 +1486,7 @@ def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
 @dataclass(slots=True, kw_only=True)
 class QueueTakeRequest:
     """Reserve messages as RESERVE does, and return each with its history.
-    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
     """
 
     selector: str
@@ -1505,7 +1536,7 @@ def read_queue_take_request(r: Reader) -> QueueTakeRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueTakeReply:
     """Reserve messages as RESERVE does, and return each with its history.
-    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+    Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
     """
 
     waited: int
@@ -1522,6 +1553,11 @@ def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
         if item.max_attempts is not None:
             _deliveries_job_control.append(QueueDeliveryJobControl(index=index, max_attempts=item.max_attempts))
     _deliveries_job_control = _deliveries_job_control or None
+    _deliveries_job_starts: list[QueueDeliveryJobStarts] | None = []
+    for index, item in enumerate(v.deliveries):
+        if item.keep_first is not None:
+            _deliveries_job_starts.append(QueueDeliveryJobStarts(index=index, keep_first=item.keep_first))
+    _deliveries_job_starts = _deliveries_job_starts or None
     w.u8(0)
     w.field("waited", "").u64(v.waited)
     w.field("deliveries", "queue_batch_max", "reply_value_max")
@@ -1532,13 +1568,20 @@ def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
-    elif _deliveries_job_control is not None:
+    elif _deliveries_job_control is not None or _deliveries_job_starts is not None:
         w.flag(False)
     if _deliveries_job_control is not None:
         w.flag(True)
         w.field("deliveries_job_control", "queue_batch_max", "reply_value_max")
         w.u32(len(_deliveries_job_control))
         w.items(_deliveries_job_control, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_delivery_job_control)
+    elif _deliveries_job_starts is not None:
+        w.flag(False)
+    if _deliveries_job_starts is not None:
+        w.flag(True)
+        w.field("deliveries_job_starts", "queue_batch_max", "reply_value_max")
+        w.u32(len(_deliveries_job_starts))
+        w.items(_deliveries_job_starts, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_delivery_job_starts)
 
 
 def read_queue_take_reply(r: Reader) -> QueueTakeReply:
@@ -1549,13 +1592,16 @@ def read_queue_take_reply(r: Reader) -> QueueTakeReply:
     if r.more and r.flag():
         for later, item in r.later(_deliveries, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery_job_control)):
             item.max_attempts = later.max_attempts
+    if r.more and r.flag():
+        for later, item in r.later(_deliveries, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery_job_starts)):
+            item.keep_first = later.keep_first
     return QueueTakeReply(waited=_waited, deliveries=_deliveries, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueKeepRequest:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-    Rules: Q-45, Q-46.
+    Rules: Q-45, Q-46, Q-56.
     """
 
     route: str
@@ -1586,7 +1632,7 @@ def read_queue_keep_request(r: Reader) -> QueueKeepRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueKeepReply:
     """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
-    Rules: Q-45, Q-46.
+    Rules: Q-45, Q-46, Q-56.
     """
 
     granted: int
@@ -2490,7 +2536,7 @@ QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
 )
 """Reserve messages as RESERVE does, and return each with its history.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
-Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50.
+Rules: Q-04, Q-06, Q-13, Q-44, Q-49, Q-50, Q-56, Q-57.
 """
 
 QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
@@ -2510,7 +2556,7 @@ QUEUE_KEEP: Final[Operation[QueueKeepRequest, QueueKeepReply]] = Operation(
 """Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
 queue.message_not_found, queue.backend_error.
-Rules: Q-45, Q-46.
+Rules: Q-45, Q-46, Q-56.
 """
 
 QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation(

@@ -316,7 +316,8 @@ open: Ready jobs are delivered.
 paused: The queue is paused.
 concurrency: As many jobs are running as the concurrency limit allows.
 rate: The rate limit is used up.
-failover: It has groups, and waits until the handlers of the cluster's last leader have stopped.
+failover: Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover
+or crash have stopped.
 """
 
 

@@ -78,6 +78,10 @@ class Capability(IntFlag):
     """Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys."""
     CALL_HEADERS = 0x80000000
     """Headers of RPC calls."""
+    JOB_STARTS = 0x100000000
+    """A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use
+    it.
+    """
 
 
 CODED_STATUS: Final = 1

@@ -1,0 +1,35 @@
+package fitz
+
+import "sync"
+
+// staleMessages are received messages whose outcome has failed because their session has ended. The broker still holds
+// those with a group, a unique key or a concurrency limit, so the next session releases them.
+type staleMessages struct {
+	mu      sync.Mutex
+	waiting []*delivery
+}
+
+// releaseIfStale follows a failed outcome of a received message, which shows that the program has finished with it.
+func (d *delivery) releaseIfStale() {
+	if !d.session.hasEnded() || d.givenUp.Swap(true) {
+		return
+	}
+	c := d.session.engine
+	stale := &serviceOf[*QueueClient](c).stale
+	stale.mu.Lock()
+	stale.waiting = append(stale.waiting, d)
+	stale.mu.Unlock()
+	stale.release(c.live())
+}
+
+// release sends the releases in a session, unless that is nil or has ended.
+func (stale *staleMessages) release(s *session) {
+	if s == nil || s.hasEnded() {
+		return
+	}
+	stale.mu.Lock()
+	waiting := stale.waiting
+	stale.waiting = nil
+	stale.mu.Unlock()
+	s.releaseMessages(waiting)
+}
