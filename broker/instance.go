@@ -221,6 +221,7 @@ func (in *instance) shutdown(ctx context.Context, why session.Farewell) {
 		if in.opensAt != nil || in.withholdsAlone {
 			in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
 			in.lease.ClearHorizons()
+			in.markCleanStop()
 		}
 	})
 	in.finish()

@@ -110,3 +110,35 @@ func TestJobControlWaitsForEveryNodeAndOutlastsAFailover(t *testing.T) {
 		}
 	})
 }
+
+//
+func TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.found("a", "b", "c")
+		onLeader := func() *fitz.QueueClient { return w.connect("worker", w.awaitLeader()).Queue() }
+		expectGate := func(after string, want fitz.QueueGate) {
+			info, err := onLeader().Info(background, orderQueue, nil)
+			if w.must(err); info.Gate != want {
+				w.Errorf("after %s the gate is %q, want %q", after, info.Gate, want)
+			}
+		}
+		handOver := func() { w.handOver(w.others(w.awaitLeader())[0]) }
+		_, err := onLeader().Send(background, orderQueue, nil, &fitz.SendOptions{Group: "a"})
+		w.must(err)
+		handOver()
+		expectGate("a handover without a reservation", fitz.QueueGateOpen)
+		received, err := onLeader().Receive(background, orderQueue, nil)
+		if w.must(err); len(received) != 1 {
+			w.Fatalf("received %d jobs", len(received))
+		}
+		handOver()
+		expectGate("a handover with a reservation", fitz.QueueGateFailover)
+		handOver()
+		expectGate("a handover during the wait", fitz.QueueGateFailover)
+		pass(10 * time.Second)
+		handOver()
+		expectGate("a handover after the wait", fitz.QueueGateOpen)
+		w.kill(w.awaitLeader())
+		expectGate("the loss of that leader", fitz.QueueGateFailover)
+	})
+}

@@ -36,6 +36,8 @@ type leadership struct {
 	// promoteAt has the commit index at which each learner's log first caught up.
 	promoteAt map[uint64]uint64
 	wanted    []string // the last result of agreedNames
+
+	stoppedCleanly bool // its lifetime has called MarkCleanStop
 }
 
 func (r *Replica) leads() bool { return r.leader == r.id }

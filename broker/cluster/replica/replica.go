@@ -106,6 +106,8 @@ type Replica struct {
 	catchingUp map[uint64]uint64
 	lifetime   *Term // nil unless a broker lifetime uses the engine
 	health     health
+
+	afterCleanStop uint64 // the term that directly follows a clean stop, or 0
 }
 
 // Raft's timing, in ticks.
@@ -250,6 +252,7 @@ func (r *Replica) Receive(from uint64, m Message) {
 	if m.raft.GetType() == pb.MsgSnap || !r.admits(from, m) {
 		return
 	}
+	r.noteCleanStop(m.raft)
 	_ = r.raft.Step(m.raft) // it rejects only the response of a node that was removed
 	r.advance(&m)
 	if from == r.leader && m.raft.GetTerm() == r.term && (m.Bulk() || m.raft.GetType() == pb.MsgHeartbeat) {
@@ -320,6 +323,7 @@ func (r *Replica) send(m *pb.Message) {
 	if len(m.GetEntries()) > 0 && r.probes(m.GetTo()) {
 		m.Entries = nil
 	}
+	r.announceCleanStop(m)
 	out := Message{cluster: r.cluster, raft: m, payloads: r.cachedPayloads(m.GetEntries()), termEnded: r.termCtx.Done()}
 	if !r.Network.Send(m.GetTo(), out) && out.Bulk() {
 		r.raft.ReportUnreachable(m.GetTo())

@@ -66,6 +66,8 @@ type engine struct {
 
 	reclaim    *time.Timer
 	reclaiming sync.Mutex // held from Reclaim until its timer has done
+
+	followsCleanStop bool
 }
 
 func (e *engine) Apply(batches []store.Batch, flush bool) error {

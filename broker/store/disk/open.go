@@ -47,6 +47,9 @@ func Open(o Options) (store.Engine, error) {
 		if err != nil {
 			return err
 		}
+		if err := e.takeCleanStop(); err != nil {
+			return refused(err)
+		}
 		e.warnOfUnknownSize()
 		if err := e.attachments.recover(); err != nil { // first, because it may free the space that the start needs
 			return err

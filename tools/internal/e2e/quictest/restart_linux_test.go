@@ -40,10 +40,18 @@ func TestLeaseIsWithheldAfterACrashButNotAfterAShutdown(t *testing.T) {
 func TestGroupWaitsForTheHandlerOfACrashedBroker(t *testing.T) {
 	const ordered, plain = "queue://acme/crash/ordered", "queue://acme/crash/plain"
 	r := newRig(t, 1)
-	queues := r.connect(r.url("quic", r.startSingle())).Queue()
+	producer := r.connect(r.url("quic", r.startSingle()))
+	queues := producer.Queue()
 	for route, group := range map[string]string{ordered: "a", plain: ""} {
 		_, err := queues.Send(r.ctx, route, nil, &fitz.SendOptions{Group: group})
 		r.must(err)
+	}
+	r.must(producer.Close())
+	r.must(r.Nodes[0].Stop(r.ctx))
+
+	info, err := r.connect(r.url("fitzs", r.startSingle())).Queue().Info(r.ctx, ordered, nil)
+	if r.must(err); info.Gate != fitz.QueueGateOpen {
+		t.Errorf("after a shutdown %s has the gate %q", ordered, info.Gate)
 	}
 	r.Nodes[0].Kill()
 
