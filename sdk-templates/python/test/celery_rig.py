@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import base64
+import hmac
 import json
 import os
 import signal
@@ -19,33 +21,37 @@ from celery import Celery
 import fitzwire.celery
 import fitzwire.sync
 from fitzwire.celery._link import close_links
+from fitzwire.testing import BrokerProcess
 
 WAIT = 60
+SECRET = "s" * 32
 
 
 class Rig:
     """An application for producing, a plain client for looking into the broker, and any number of workers."""
 
-    def __init__(self, cleanup: ExitStack, address: str, settings: dict[str, Any]) -> None:
+    def __init__(self, cleanup: ExitStack, address: str, settings: dict[str, Any], token: str = "") -> None:
         self.realm = uuid4().hex
         url = ";".join(f"{one}/{self.realm}" for one in address.split(","))
+        url = url.replace("://", f"://:{token}@") if token else url
         self.settings = {"broker_url": url, "result_backend": url, "task_acks_late": True, **settings}
         cleanup.callback(close_links)
         self.app: Any = cleanup.enter_context(Celery(set_as_current=False))
         self.app.conf.update(self.settings)
-        self.fitz = cleanup.enter_context(fitzwire.sync.connect(address))
+        self.fitz = cleanup.enter_context(fitzwire.sync.connect(address, token=token or None))
         self._cleanup = cleanup
         self._events, self._gates = f"queue://{self.realm}/test/events", f"kv://{self.realm}/test/gates"
         self._environment = {"FITZ_URL": address, "CELERY_TEST_EVENTS": self._events, "CELERY_TEST_GATES": self._gates}
+        self._environment["CELERY_TEST_TOKEN"] = token
 
     def task(self, name: str, *args: object, **options: object) -> Any:
         return self.app.signature(name, args, **options)
 
-    def worker(self, *flags: str, mingle: bool = False) -> subprocess.Popen[bytes]:
-        """Starts a worker, and returns when it is ready. Its log goes to the test's output."""
+    def worker(self, *flags: str, mingle: bool = False, **settings: Any) -> subprocess.Popen[bytes]:
+        """Starts a worker with any settings of its own, and returns when it is ready. It logs to the test's output."""
         command = [sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", f"--hostname={uuid4().hex}@test"]
         command += [*flags] if mingle else ["--without-mingle", *flags]
-        environment = {**os.environ, **self._environment, "CELERY_TEST_SETTINGS": json.dumps(self.settings)}
+        environment = {**os.environ, **self._environment, "CELERY_TEST_SETTINGS": json.dumps(self.settings | settings)}
         process = subprocess.Popen(command, cwd=Path(__file__).parent, env=environment, start_new_session=True)
         self._cleanup.callback(kill, process)
         early = list(iter(self.event, "ready"))
@@ -83,3 +89,20 @@ def kill(worker: subprocess.Popen[bytes]) -> None:
 def rig_on(address: str, **settings: Any) -> Generator[Rig]:
     with ExitStack() as cleanup:
         yield Rig(cleanup, address, settings)
+
+
+def jwt(*grants: str, **claims: object) -> str:
+    """Returns a token for `token_broker`, which by default grants everything and does not expire."""
+
+    def encode(data: bytes) -> bytes:
+        return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+    permissions = grants or [f"{scheme}://**#*" for scheme in ("queue", "kv", "notice")]
+    claims = {"aud": "fitz", "exp": 2**32, "iss": "", "sub": "w", "tid": "a", "permissions": permissions, **claims}
+    text = b".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
+    return (text + b"." + encode(hmac.digest(SECRET.encode(), text, "sha256"))).decode()
+
+
+def token_broker(binary: Path, folder: Path, *flags: str) -> BrokerProcess:
+    (secret := folder / "secret").write_text(SECRET)
+    return BrokerProcess(binary=binary, args=[f"--hmac-secret-file={secret}", "--auth=token", "--family=a=1", *flags])

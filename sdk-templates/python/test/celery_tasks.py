@@ -23,7 +23,9 @@ app.conf.update(json.loads(os.environ["CELERY_TEST_SETTINGS"]))
 
 @cache
 def fitz() -> fitzwire.sync.Client:
-    return fitzwire.sync.connect(os.environ["FITZ_URL"], wait_for_broker=True)
+    return fitzwire.sync.connect(
+        os.environ["FITZ_URL"], wait_for_broker=True, token=os.environ["CELERY_TEST_TOKEN"] or None
+    )
 
 
 def report(event: str) -> None:

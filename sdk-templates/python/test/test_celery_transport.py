@@ -4,9 +4,6 @@
 from __future__ import annotations
 
 import asyncio
-import base64
-import hmac
-import json
 import ssl
 import subprocess
 import sys
@@ -20,16 +17,15 @@ import pytest
 from celery import Celery
 from celery.exceptions import BackendStoreError
 from celery.exceptions import TimeoutError as ResultTimeout
-from celery_rig import WAIT, Rig, rig_on
+from celery_rig import WAIT, Rig, jwt, rig_on, token_broker
 from kombu import Connection, Exchange, Queue
 
 import fitzwire
-from fitzwire.celery import _live, _session
+from fitzwire.celery import _live, _purge, _session
 from fitzwire.celery._bindings import topic_matches
 from fitzwire.celery._chords import Chord
 from fitzwire.celery._link import close_links
 from fitzwire.celery._settings import masked, read_settings
-from fitzwire.testing import BrokerProcess
 
 PIN = "sha256:" + "ab" * 32
 
@@ -96,21 +92,35 @@ def test_bad_settings_name_the_cause_and_not_the_token(urls: str, options: dict[
     assert "secret" not in str(raised.value) + masked(urls, "**")
 
 
+@pytest.mark.parametrize(
+    "url",
+    ["fitz://:s3cr3t@a", "fitz://:s3cr3t@a,fitz://:s3cr3t@b", "fitz://s3cr3t@a", "fitz://:s3cr3t", "fitz://a?t=s3cr3t"],
+)
+def test_no_setting_shows_a_token(url: str) -> None:
+    with Celery(set_as_current=False) as app:
+        settings = {"CELERY_BROKER_URL": url, "CELERY_BROKER_READ_URL": [url, url], "CELERY_RESULT_BACKEND": url}
+        settings |= {
+            "CELERY_BROKER_TRANSPORT_OPTIONS": {"token": "s3cr3t"},
+            "CELERY_CACHE_BACKEND": "redis://:s3cr3t@a",
+        }
+        app.config_from_object(settings, namespace="CELERY")
+        shown = [app.bugreport(), repr(app.conf.table(with_defaults=True)), repr(app.connection())]
+    assert [("fitz://" in one, "s3cr3t" in one) for one in shown] == [(True, False)] * 3
+
+
 def test_celerys_tls_setting_is_not_ignored(rig: Rig) -> None:
     with Connection(rig.settings["broker_url"], ssl=True) as connection, pytest.raises(ValueError, match="fitzs://"):
         connection.connect()
 
 
 def test_tls_and_a_token_that_is_granted_only_its_realm(binary: Path, tmp_path: Path) -> None:
-    key, certificate, secret = tmp_path / "key.pem", tmp_path / "cert.pem", tmp_path / "secret"
+    key, certificate = tmp_path / "key.pem", tmp_path / "cert.pem"
     make = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=fitz"
     subprocess.run([*make.split(), "-keyout", key, "-out", certificate], check=True, capture_output=True)
-    secret.write_text("s" * 32)
-    grants = [f"{scheme}://shop/**#*" for scheme in ("queue", "kv", "notice")]
-    token = signed({"aud": "fitz", "exp": 2**32, "iss": "", "sub": "w", "tid": "a", "permissions": grants}, b"s" * 32)
-    flags = [f"--tls-cert={certificate}", f"--tls-key={key}", f"--hmac-secret-file={secret}", "--auth=token"]
+    token = jwt(*(f"{scheme}://shop/**#*" for scheme in ("queue", "kv", "notice")))
+    flags = [f"--tls-cert={certificate}", f"--tls-key={key}"]
     options = {"ssl": ssl.create_default_context(cafile=certificate), "server_name": "fitz"}
-    with BrokerProcess(binary=binary, args=[*flags, "--family=a=1"]) as broker, ExitStack() as cleanup:
+    with token_broker(binary, tmp_path, *flags) as broker, ExitStack() as cleanup:
         cleanup.callback(close_links)
         host = broker.url.removeprefix("fitz://")
         url = f"fitzs://:{token}@{host}/shop"
@@ -126,14 +136,6 @@ def test_tls_and_a_token_that_is_granted_only_its_realm(binary: Path, tmp_path: 
         with Connection(url.replace("/shop", "/other"), transport_options=options) as outsider:
             with pytest.raises(fitzwire.NoticeError, match="unauthorized"):
                 outsider.Producer().publish("", exchange=Exchange("news", "fanout"))
-
-
-def signed(claims: dict[str, object], secret: bytes) -> str:
-    def encode(data: bytes) -> bytes:
-        return base64.urlsafe_b64encode(data).rstrip(b"=")
-
-    text = b".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
-    return (text + b"." + encode(hmac.digest(secret, text, "sha256"))).decode()
 
 
 def test_a_call_from_the_clients_own_thread_fails_instead_of_hanging(rig: Rig) -> None:
@@ -236,6 +238,43 @@ def test_the_broker_holds_an_eta_until_it_is_due_or_the_task_expires(rig: Rig) -
     rig.task("add").apply_async(eta=eta)
     rig.task("add").apply_async(eta=eta, expires=eta - timedelta(days=1))
     assert [one.ready_at for one in rig.fitz.queue.peek(rig.route())] == [eta, eta - timedelta(days=1)]
+
+
+def test_a_purge_removes_and_counts_only_the_backlog(rig: Rig, connection: Any, monkeypatch: Any) -> None:
+    monkeypatch.setattr(_purge, "BATCH", 2)
+    queue, route, large = rig.fitz.queue, rig.route(), "x" * 300_000
+    for _ in "dead", "running":
+        rig.task("echo").delay()
+    queue.receive(route)[0].reject("")
+    queue.receive(route)
+    rig.task("echo").apply_async(countdown=3600)
+    for argument in "small", large:
+        rig.task("echo", argument).apply_async(eta=datetime.now(UTC))
+    kept = [(one.id, one.state) for one in queue.peek(route)]
+    assert [state for _, state in kept] == ["dead", "reserved", "delayed", "ready", "ready"]
+    for argument in 1, 2, 3, large:
+        rig.task("echo", argument).delay()
+    queue.send(route, "not from Celery")
+    assert [rig.app.control.purge(), rig.app.control.purge()] == [5, 0]
+    assert [(one.id, one.state) for one in queue.peek(route)] == kept
+    assert (connection.default_channel.queue_delete("celery"), list(queue.peek(route))) == (5, [])
+
+
+def test_a_purge_counts_truly_if_a_reply_is_lost_or_a_worker_is_faster(rig: Rig, monkeypatch: Any) -> None:
+    real, route = fitzwire.QueueClient.cancel, rig.route()
+    taken, finished, unanswered = (rig.fitz.queue.send(route, "") for _ in range(3))
+
+    async def cancel(queue: fitzwire.QueueClient, route: str, id: int) -> None:
+        if id == taken:
+            await queue.receive(route)
+        elif id == finished:
+            await real(queue, route, id, force=True)
+        await real(queue, route, id)
+        assert id == unanswered
+        raise fitzwire.ConnectionLost(code="conn.lost", retry="reconnect", outcome="unknown")
+
+    monkeypatch.setattr(fitzwire.QueueClient, "cancel", cancel)
+    assert (rig.app.control.purge(), [one.id for one in rig.fitz.queue.peek(route)]) == (1, [taken])
 
 
 @pytest.mark.parametrize(

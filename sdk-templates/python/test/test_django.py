@@ -26,6 +26,7 @@ from django.tasks import default_task_backend, task, task_backends
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 from django.test import override_settings
+from django.views.debug import SafeExceptionReporterFilter
 
 import fitzwire
 import fitzwire.sync
@@ -221,11 +222,18 @@ def test_a_task_that_ends_during_an_outage_is_not_run_again(
     assert (result.return_value, result.attempts) == ("done", 1)
 
 
-def test_a_full_broker_does_not_use_up_the_attempts_of_a_task(
-    tasks: Any, client: fitzwire.sync.Client, queue: str, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    "error",
+    [
+        fitzwire.BrokerUnavailable(code="kv.busy", retry="backoff", outcome="rejected"),
+        fitzwire.Unauthorized(code="kv.unauthorized", retry="never", outcome="rejected"),
+    ],
+)
+def test_a_full_broker_or_a_missing_grant_does_not_use_up_the_attempts_of_a_task(
+    tasks: Any, client: fitzwire.sync.Client, queue: str, monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
     def reject(*_: object, **__: object) -> None:
-        raise fitzwire.BrokerUnavailable(code="kv.busy", retry="backoff", outcome="rejected")
+        raise error
 
     result, backend = tasks.repeat.using(queue_name=queue).enqueue("a"), task_backends["default"]
     monkeypatch.setattr(backend.states, "set", reject)
@@ -277,6 +285,20 @@ def test_naive_times_are_in_the_time_zone_of_the_project(tasks: Any, client: fit
         result = tasks.repeat.using(queue_name=queue, run_after=due).enqueue("")
         assert tasks.repeat.get_result(result.id).task.run_after == due
     assert client.queue.get(*job_of(result)).ready_at == (due - timedelta(hours=9)).replace(tzinfo=UTC)
+
+
+def test_no_error_or_repr_shows_a_token(tasks: Any) -> None:
+    options = {"CONNECT": {"token": "s3cr3t"}}
+    backend = FitzBackend("default", {"OPTIONS": options})
+    with backend.settings.client:
+        shown = [backend, backend.settings, backend.states, backend.jobs(None), backend.enqueue(tasks.repeat, [""], {})]
+        backend.settings.client.queue.cancel(*job_of(shown[-1]))
+    shown.append(SafeExceptionReporterFilter().cleanse_setting("TASKS", {"default": {"OPTIONS": options}}))
+    for wrong in {"URL": "fitz://:s3cr3t@localhost"}, {"CONNECT": {"tokn": "s3cr3t"}}, {"TOKEN": "s3cr3t"}:
+        with pytest.raises((ImproperlyConfigured, fitzwire.ConfigError)) as raised:
+            FitzBackend("default", {"OPTIONS": wrong}).get_result("0" * 32 + "-1")
+        shown += [raised.value, raised.value.__cause__]
+    assert "s3cr3t" not in repr(shown)
 
 
 def test_mistakes_are_named(tasks: Any) -> None:

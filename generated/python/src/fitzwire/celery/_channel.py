@@ -19,10 +19,13 @@ from kombu.exceptions import ChannelError
 from kombu.transport import virtual
 from kombu.transport.base import to_rabbitmq_queue_arguments
 
+import fitzwire
+
 from ._bindings import Binding
-from ._envelope import instant, pack, unpack
+from ._envelope import ORIGIN, instant, pack, unpack
 from ._inbox import Delivery, Verdict
 from ._intake import CLOSE_SECONDS, Intake
+from ._link import is_token_rejected
 from ._revocations import revoked_by
 from ._session import Declaration, Session
 from ._settings import invalid
@@ -136,11 +139,15 @@ class Channel(virtual.Channel):
         session, revoked = self.session, revoked_by(exchange or "", message)
         self._inplace_augment_message(message, exchange, routing_key)
         envelope = pack(message, session.settings)
-        if exchange:
-            type = self.state.exchanges.get(exchange, {}).get("type")
+        if not exchange:
+            return self._run(session.send(routing_key, envelope))
+        type = self.state.exchanges.get(exchange, {}).get("type")
+        try:
             self._run(session.publish(exchange, type, routing_key or "", envelope, revoked))
-        else:
-            self._run(session.send(routing_key, envelope))
+        except fitzwire.ConnectionLost as error:
+            # Celery would retry a heartbeat for ever, and the worker could neither hear from its pool nor exit.
+            if routing_key != "worker.heartbeat" or not is_token_rejected(error.__cause__):
+                raise
 
     # Consuming.
 
@@ -187,6 +194,7 @@ class Channel(virtual.Channel):
         consumer = self.consumers[tag]
         if (message := self._open(delivery, consumer.no_ack)) is None:
             return False
+        message.delivery_info[ORIGIN] = None if consumer.queue in self.session.live else consumer.queue
         if not self._prefetch and not consumer.no_ack:
             self.session.link.runner.post(self.intake.discount, delivery)
         if is_due(message.headers):

@@ -11,14 +11,18 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from contextvars import ContextVar
+from copy import copy
 from math import inf
-from typing import Any, Final, TypeVar
+from typing import Any, Final, TypeGuard, TypeVar
+
+from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMissingTypeStubs]
 
 import fitzwire
 
+from ._attempt import ATTEMPT, Attempt, is_storing_outcome
 from ._runner import RUNNING, Runner, current_runner
 from ._settings import Endpoint
-from ._worker import is_in_task
+from ._worker import is_in_task, is_own_broker
 
 T = TypeVar("T")
 
@@ -29,6 +33,12 @@ LONGEST_PAUSE: Final = 1.0
 
 QUIET_SECONDS: Final = 1
 """How long a task's call waits before it logs the reason."""
+
+TOKEN_PATIENCE: Final = 30
+"""For how many seconds a task waits for a token file or function to replace a rejected token."""
+
+MESSAGE_ERRORS: Final = ("config.invalid", "kv.invalid_route", "attachment.too_large")
+"""With every `bad_request`, the errors that are caused by what a task sends, and would recur in any worker."""
 
 FOR_TASK: Final = ContextVar("fitzwire.celery.for_task", default=False)
 """Tells a coroutine on the runner's loop that its caller is a task in a worker."""
@@ -43,6 +53,15 @@ def is_transient(error: fitzwire.FitzError) -> bool:
 def is_outage(error: fitzwire.FitzError) -> bool:
     """Whether a transient error means that the broker is unreachable, and not that it is full or busy."""
     return error.retry == "reconnect" or error.code == "request.timeout"
+
+
+def may_succeed_later(error: fitzwire.FitzError) -> bool:
+    """Whether a task should repeat a call. Unlike a producer, it also does so after a storage failure in the broker."""
+    return is_transient(error) or error.outcome == "unknown"
+
+
+def is_token_rejected(error: BaseException | None) -> TypeGuard[fitzwire.AuthError]:
+    return isinstance(error, fitzwire.AuthError) and not is_transient(error)
 
 
 class Link:
@@ -83,30 +102,47 @@ class Link:
         The outage may have begun before the call, so that retries by the caller do not multiply the wait. A broker that
         was never reached gets one attempt, so that a wrong address shows at once.
 
-        A task waits until the broker is reachable. Celery would acknowledge it after an error, and lose its result, its
-        retry or the rest of its chain.
+        A task waits until the broker is reachable or its hard time limit is near, because it would have to run again.
         """
         began, pause = time.monotonic(), FIRST_PAUSE
         warn_at = began + QUIET_SECONDS if FOR_TASK.get() else inf
+        attempt, rejected_at = ATTEMPT.get() if FOR_TASK.get() else None, inf
         while True:
             try:
                 client = await self.client()
                 if client.status.state != "ready":  # the client would wait for its own request timeout
-                    raise no_session(client.status)
+                    raise no_session(client.status) from client.status.reason
                 return await operation(client)
             except fitzwire.FitzError as error:
-                if not is_transient(error):
+                now, cause = time.monotonic(), error if is_token_rejected(error) else error.__cause__
+                if attempt is not None and is_token_rejected(cause):
+                    rejected_at = min(rejected_at, now)
+                    if now >= rejected_at + self._token_patience(attempt, cause):
+                        raise copy(cause) from None  # the client's status keeps the original
+                elif not (is_transient(error) if attempt is None else may_succeed_later(error)):
                     raise
-                now = time.monotonic()
-                if FOR_TASK.get() and is_outage(error):
+                elif FOR_TASK.get() and is_outage(error):
                     began = now
                 elif now >= min(began, self._down_since or began) + patience or not self.was_reached:
                     raise
+                if attempt is not None:
+                    attempt.obstacle = error
+                    if now + pause >= attempt.deadline:
+                        raise
                 if now >= warn_at:
                     LOG.warning("a task waits for the broker: %s", error)
                     warn_at = inf
             await asyncio.sleep(pause)
             pause = min(2 * pause, LONGEST_PAUSE)
+
+    def _token_patience(self, attempt: Attempt, rejection: fitzwire.AuthError) -> float:
+        """Returns how long a task waits for the broker to accept its token again."""
+        fixed = self._endpoint.has_fixed_token
+        if fixed and getattr(rejection.__cause__, "code", None) == "token.expired":
+            return 0
+        if not attempt.acks_late and self._client is not None:
+            return inf  # the broker has ended the worker's sessions, so nothing could return the task to its queue
+        return 0 if fixed else TOKEN_PATIENCE
 
     def persist_blocking(self, operation: Callable[[fitzwire.Client], Awaitable[T]], patience: float) -> T:
         return self.run(self.persist(operation, patience))
@@ -114,8 +150,14 @@ class Link:
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         """Blocks until the work is done, and tells `persist` whether it is done for a task."""
         previous = FOR_TASK.set(is_in_task())
+        if (attempt := ATTEMPT.get()) is not None:
+            attempt.obstacle = None
         try:
             return self.runner.run(work)
+        except (fitzwire.FitzError, SoftTimeLimitExceeded) as error:
+            if attempt is not None:
+                abandon_unless_own_failure(attempt, self, error)
+            raise
         finally:
             FOR_TASK.reset(previous)
 
@@ -123,6 +165,19 @@ class Link:
         await asyncio.gather(*(close() for close in list(self.closers)), return_exceptions=True)
         if self._client is not None:
             await self._client.aclose()
+
+
+def abandon_unless_own_failure(attempt: Attempt, link: Link, error: Exception) -> None:
+    """Ends a task without an outcome if the error is not the task's fault. Otherwise the task gets the error."""
+    if is_token_rejected(error) and is_own_broker(link):
+        attempt.abandon(error, permanent=True)
+    if not is_storing_outcome():
+        return
+    if isinstance(error, fitzwire.FitzError):
+        if error.code not in MESSAGE_ERRORS and not error.code.endswith(".bad_request"):
+            attempt.abandon(error, permanent=not may_succeed_later(error))
+    elif attempt.obstacle is not None:  # the soft time limit has interrupted a wait for the broker
+        attempt.abandon(attempt.obstacle, permanent=False)
 
 
 def no_session(status: fitzwire.ConnStatus) -> fitzwire.FitzError:

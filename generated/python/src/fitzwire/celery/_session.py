@@ -18,6 +18,7 @@ from ._envelope import Envelope
 from ._inbox import Inbox
 from ._link import link_to
 from ._live import LiveQueue, broadcast, is_mailbox
+from ._purge import Purge
 from ._settings import Settings
 
 LOG: Final = logging.getLogger("fitzwire.celery")
@@ -147,18 +148,21 @@ class Session:
         return (await self.link.persist(lambda client: client.queue.info(route), self.settings.outage_timeout)).ready
 
     async def purge(self, queue: str) -> int:
+        """Removes a queue's backlog, and returns its number of messages."""
         if queue in self.live:
             return await self.live[queue].purge()
-        route = self._queue_route(queue)
-        return await self.link.persist(lambda client: client.queue.purge(route), self.settings.outage_timeout)
+        return await Purge(self.link, self._queue_route(queue), self.settings.outage_timeout).run()
 
     async def delete(self, queue: str) -> int:
-        """Removes a queue's messages, and the bindings that this connection knows. Returns the number of messages."""
+        """Removes all of a queue's messages, and the bindings that this connection knows. Returns the message count."""
         for exchange in {binding.exchange for binding in self._bound if binding.queue == queue}:
             await self.unbind(exchange, queue)
-        count = await self.purge(queue)
         if (live := self.live.pop(queue, None)) is not None:
+            count = await live.purge()
             await live.close()
+        else:
+            route = self._queue_route(queue)
+            count = await self.link.persist(lambda client: client.queue.purge(route), self.settings.outage_timeout)
         self.declared.pop(queue, None)
         return count
 

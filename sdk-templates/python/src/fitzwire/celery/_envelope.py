@@ -21,6 +21,9 @@ DELAY_MAX: Final = timedelta(days=364)
 KEY: Final = "fitz_key"
 DEADLINE: Final = "fitz_deadline"
 
+ORIGIN: Final = "fitz_queue"
+"""In a consumed message's `delivery_info`: the queue that it came from, or None for a live queue."""
+
 
 @dataclass(frozen=True, slots=True)
 class Envelope:

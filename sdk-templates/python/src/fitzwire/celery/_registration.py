@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from celery.app.backends import BACKEND_ALIASES
 from celery.signals import worker_init
 from kombu.transport import TRANSPORT_ALIASES
 
+from ._masking import MaskedStats, mask_settings
 from ._settings import SCHEMES
 
 
@@ -14,7 +17,16 @@ def register() -> None:
     for scheme in SCHEMES:
         TRANSPORT_ALIASES[scheme] = f"{__package__}._transport:Transport"
         BACKEND_ALIASES[scheme] = f"{__package__}._backend:Backend"
+    mask_settings()
     worker_init.connect(enable_gossip)
+    worker_init.connect(add_steps)
+
+
+def add_steps(sender: Any, **_: object) -> None:
+    from ._guard import OutcomeGuard  # here, because producers do not need it
+
+    sender.app.steps["worker"].add(OutcomeGuard)
+    sender.app.steps["consumer"].add(MaskedStats)
 
 
 def enable_gossip(**_: object) -> None:

@@ -31,6 +31,11 @@ class Endpoint:
     url: str
     options: tuple[tuple[str, Any], ...] = field(repr=False)
 
+    @property
+    def has_fixed_token(self) -> bool:
+        """Whether every connection presents the same token, unlike with a file or a function."""
+        return isinstance(dict(self.options).get("token"), str)
+
 
 @dataclass(frozen=True, slots=True)
 class Settings:
@@ -107,4 +112,10 @@ def seconds(options: Mapping[str, Any], name: str, default: int) -> int:
 
 def masked(urls: str, mask: str) -> str:
     """Hides the tokens of URLs, even of malformed ones."""
-    return ";".join(re.sub(r"(?<=://).*@", lambda _: f":{mask}@", url) for url in SEPARATOR.split(urls))
+
+    def hide(url: str) -> str:
+        url = re.sub(r"(?<=://).*@", lambda _: f":{mask}@", url)
+        url = re.sub(r"(?<=://):(?!\d*(/|$))[^@]*$", lambda _: f":{mask}", url)  # the host is missing
+        return re.sub(r"(?<=[?#]).+", lambda _: mask, url)
+
+    return ";".join(map(hide, SEPARATOR.split(urls)))

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from celery._state import get_current_worker_task
+from celery.platforms import EX_FAILURE
 
 
 def is_in_task() -> bool:
@@ -12,8 +13,36 @@ def is_in_task() -> bool:
     return task is not None and not task.request.is_eager
 
 
+def is_own_broker(link: object) -> bool:
+    """Whether the current task's application sends its tasks through a link."""
+    if (task := get_current_worker_task()) is None:
+        return False
+    with task.app.connection_for_write() as connection:  # this does not connect
+        return connection.transport.driver_type == "fitz" and connection.transport.session.link is link
+
+
 def remind_worker(task_id: str) -> None:
     """Makes the worker discard a task, with its usual signal, event and result."""
     from celery.worker import state  # here, because producers do not need it
 
     state.revoked.add(task_id)
+
+
+def fail_worker() -> None:
+    """Begins a warm shutdown, with the exit status 1."""
+    from celery.worker import state
+
+    state.should_stop = EX_FAILURE
+
+
+def is_failing() -> bool:
+    """Whether `fail_worker` was called, after which no task may start."""
+    from celery.worker import state
+
+    return state.should_stop == EX_FAILURE
+
+
+def is_stopping() -> bool:
+    from celery.worker import state
+
+    return any(flag is not None and flag is not False for flag in (state.should_stop, state.should_terminate))

@@ -16,7 +16,7 @@ from django.tasks.base import Task, TaskContext, TaskResultStatus
 from django.tasks.exceptions import InvalidTask
 from django.tasks.signals import task_finished, task_started
 
-from fitzwire import Commit, FitzError
+from fitzwire import Commit, FitzError, Unauthorized
 from fitzwire.sync import QueueMessage
 
 from ._backend import FINISHED, KEEP_UNFINISHED, FitzBackend
@@ -54,11 +54,11 @@ class Worker:
             close_caches()
 
     def _start(self, call: Call, message: QueueMessage) -> State | None:
-        """Returns the state of a task that is to run. While the broker is full it postpones the job instead."""
+        """Returns the state of a task that is to run. If that cannot be recorded, it postpones the job instead."""
         try:
             return self._record_attempt(call)
         except FitzError as error:
-            if not is_transient(error):
+            if not is_transient(error) and not isinstance(error, Unauthorized):
                 raise
             log.warning("job %d of %r cannot start yet: %s", message.id, message.route, error)
             return message.snooze(START_PAUSE)  # a failure would use up the attempts of a task that has never run

@@ -1,0 +1,89 @@
+"""One run of a task in a worker's pool, which ends early if Fitz cannot store the task's outcome.
+
+Celery treats every exception from its broker or backend as the task's own failure, and acknowledges the task. So such a
+run bypasses Celery's error handling, and returns `Unfinished` to the worker's main process.
+"""
+
+from __future__ import annotations
+
+import time
+import traceback
+from collections.abc import Callable
+from contextvars import ContextVar
+from dataclasses import dataclass
+from math import inf
+from typing import Any, Final, NoReturn
+
+from ._worker import is_failing
+
+OUTCOME_FUNCTIONS: Final = frozenset(
+    [
+        ("celery.app.task", "replace"),
+        ("celery.app.task", "retry"),
+        ("celery.app.builtins", "unlock_chord"),
+        ("celery.app.trace", "_dispatch_callbacks_and_chain"),
+        ("celery.backends.base", "mark_as_done"),
+        ("celery.backends.base", "mark_as_failure"),
+        ("celery.backends.base", "store_result"),
+    ]
+)
+"""Where Celery stores a task's state, or sends its successor."""
+
+LIMIT_MARGIN: Final = 1
+"""How many seconds before its hard time limit a task stops waiting for the broker. At most a quarter of the limit."""
+
+
+@dataclass(frozen=True, slots=True)
+class Unfinished:
+    """What the pool returns for a task that has to run again."""
+
+    cause: str | None
+    """Why its outcome was not stored. None if it was not started."""
+    permanent: bool = False
+    """Whether the worker's other tasks would fail in the same way."""
+
+
+class OutcomeNotStored(BaseException):
+    """Ends a task. It is no Exception, so that neither Celery nor `autoretry_for` takes it for the task's failure."""
+
+
+@dataclass(slots=True)
+class Attempt:
+    acks_late: bool
+    deadline: float
+    """When waiting for the broker has to end, on the monotonic clock."""
+    obstacle: Exception | None = None
+    """The error because of which the current call waits."""
+    unfinished: Unfinished | None = None
+
+    def abandon(self, cause: Exception, permanent: bool) -> NoReturn:
+        self.unfinished = Unfinished(str(cause), permanent)
+        raise OutcomeNotStored(str(cause)) from cause
+
+
+ATTEMPT: Final[ContextVar[Attempt | None]] = ContextVar("fitzwire.celery.attempt", default=None)
+
+
+def run_attempt(trace: Callable[..., Any], acks_late: bool, limit: float | None, *args: Any, **options: Any) -> Any:
+    """Calls Celery's tracer in the pool. The limit is the task's hard time limit."""
+    if is_failing():
+        return Unfinished(None)
+    attempt = Attempt(acks_late, time.monotonic() + limit - min(LIMIT_MARGIN, limit / 4) if limit else inf)
+    previous, result = ATTEMPT.set(attempt), None
+    try:
+        result = trace(*args, **options)
+    except BaseException:
+        if attempt.unfinished is None:
+            raise
+    finally:
+        ATTEMPT.reset(previous)
+    return attempt.unfinished or result  # even if the task has caught OutcomeNotStored
+
+
+def is_storing_outcome() -> bool:
+    """Whether the current call is for a task's outcome, and not one of the task's own, whose errors it can handle.
+
+    Only the stack tells: Celery sends a chain's next step through the same calls as any other task.
+    """
+    frames = (frame for frame, _ in traceback.walk_stack(None))
+    return any((frame.f_globals.get("__name__"), frame.f_code.co_name) in OUTCOME_FUNCTIONS for frame in frames)
