@@ -43,13 +43,16 @@ func TestOnlyCapabilitiesOfLaterFieldsGetExamples(t *testing.T) {
 	var names []string
 	for _, c := range trial(t).laterCapabilities() {
 		c := c.(map[string]any)
+		names = append(names, c["name"].(string))
+		if c["name"] == "job_starts" { // listed for its bit above 31, although no call of this spec needs it
+			continue
+		}
 		if len(c["supported"].([]any)) == 0 || len(c["unsupported"].([]any)) == 0 || len(c["asked"].([]any)) != 1 {
 			t.Errorf("%s lacks calls with it or without it, or is not asked for", c["name"])
 		}
-		names = append(names, c["name"].(string))
 	}
-	if !slices.Equal(names, []string{"jobs", "workers"}) {
-		t.Errorf("got %v, want jobs and workers", names)
+	if !slices.Equal(names, []string{"jobs", "workers", "job_starts"}) {
+		t.Errorf("got %v, want jobs, workers and job_starts", names)
 	}
 }
 
