@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import signal
+import threading
 from contextlib import suppress
 from typing import Any
 
@@ -16,7 +17,10 @@ from fitzwire import Client, Commit, FitzError, QueueEntry, QueueMessage, connec
 from fitzwire._gen.defaults import QUEUE_TIMEOUT_GRACE
 from fitzwire._gen.queue import QUEUE_KEEP, QUEUE_SETTLE
 from fitzwire._gen.session import SESSION_METADATA
+from fitzwire._queue.message import reservations
+from fitzwire._queue.receive import release
 from fitzwire._signals import SLOW_DRAIN
+from fitzwire.sync._queue import threaded
 from fitzwire.testing import TestBroker, settle
 
 pytestmark = pytest.mark.asyncio
@@ -101,6 +105,71 @@ async def test_only_a_long_reservation_is_stored_before_its_handler_starts(
             assert await seen.get() == (keeps, 0)
 
 
+async def test_a_last_attempt_does_not_wait_for_the_keep_of_another(
+    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    queue, handlers, held = route("queue"), Handlers(), list[bytes]()
+
+    def hold_first_keep(message: bytes) -> None:
+        keeps = len(faults.tap.values(QUEUE_KEEP.type))
+        faults.tap.sent.append(message)
+        if keeps == 0 and faults.tap.values(QUEUE_KEEP.type):
+            held.append(message)
+        else:
+            faults.tap.transport.send(message)
+
+    async with faulty(broker) as (client, faults):
+        first = await client.queue.send(queue, "", max_attempts=1)
+        monkeypatch.setattr(faults.tap, "send", hold_first_keep)
+        async with client.queue.consume(queue, handlers.stop_halfway, concurrency=2):
+            handlers.finish.set()
+            await settle()
+            second = await client.queue.send(queue, "", max_attempts=1)
+            assert (await handlers.begun.get()).id == second
+            faults.tap.transport.send(*held)
+            assert (await handlers.begun.get()).id == first
+
+
+async def test_a_lost_session_releases_a_blocking_job_when_its_thread_has_returned(broker: dict[str, str]) -> None:
+    queue, begun, finish = route("queue"), threading.Event(), threading.Event()
+
+    def handle(message: fitzwire.sync.QueueMessage) -> None:
+        begun.set()
+        message.cancelled.wait()
+        finish.wait()
+
+    async with faulty(broker) as (client, faults):
+        await client.queue.send(queue, "", group="a")
+        consumer = await client.queue.consume(queue, threaded(handle), concurrency=1)
+        await asyncio.to_thread(begun.wait)
+        faults.tap.close()
+        await faults.reconnect()
+        await consumer.aclose()
+        held = await jobs(client, queue), faults.tap.requests(QUEUE_SETTLE)
+        finish.set()
+        await consumer.wait()
+        assert held == ([("reserved", 0, "")], [])
+        assert await jobs(client, queue) == [("ready", 0, "")]
+
+
+@pytest.mark.parametrize("seen", [False, True])
+async def test_a_message_of_an_ended_session_is_released_once(broker: dict[str, str], seen: bool) -> None:
+    queue = route("queue")
+    async with faulty(broker) as (client, faults):
+        await client.queue.send(queue, "", group="a")
+        [message] = await client.queue.receive(queue)
+        faults.tap.close()
+        await faults.reconnect()
+        if seen:
+            for outcome in message.complete, message.release:
+                with pytest.raises(FitzError, match=r"handle\.stale"):
+                    await outcome()
+        else:
+            release(reservations([message]))
+        assert await jobs(client, queue) == [("ready", 0, "")]
+        assert len(faults.tap.requests(QUEUE_SETTLE)) == 1
+
+
 async def test_a_stall_uses_an_attempt_and_raises_the_reservation(broker: dict[str, str]) -> None:
     queue, handlers = route("queue"), Handlers()
     async with faulty(broker) as (client, faults):
@@ -111,7 +180,7 @@ async def test_a_stall_uses_an_attempt_and_raises_the_reservation(broker: dict[s
             await handlers.begun.get()
             handlers.finish.set()
         assert await jobs(client, queue) == [("dead", 1, "event loop blocked for 19s")]
-        assert [keep.reservation for keep in faults.tap.requests(QUEUE_KEEP)] == [38]
+        assert [keep.reservation for keep in faults.tap.requests(QUEUE_KEEP)] == [20, 38]  # both are last attempts
         assert faults.events["fitz.queue.stalled"].qsize() == 1
 
 

@@ -8,7 +8,15 @@ import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { sleep } from '../src/base/clock.js';
 import { inFlight, queueLogIntervalMs, queue as queueMax, requestTimeoutMs } from '../src/gen/defaults.js';
-import { QueueOutcome, queueEnqueue, queueEnqueueBatch, queueKeep, queueSettle, queueTake } from '../src/gen/queue.js';
+import {
+  QueueOutcome,
+  queueEnqueue,
+  queueEnqueueBatch,
+  queueKeep,
+  queueReadBody,
+  queueSettle,
+  queueTake,
+} from '../src/gen/queue.js';
 import { Capability } from '../src/gen/session.js';
 import { reserved, world } from './scripted.js';
 
@@ -82,6 +90,46 @@ for (const [title, blockMs, outcome] of [
     assert.deepEqual(outcomes, [outcome]);
   });
 }
+
+for (const closesFirst of [true, false]) {
+  const when = closesFirst ? 'before' : 'after';
+  test(`a stuck job that is closed ${when} its session ends is released only at its deadline`, async (t) => {
+    const { jobs, broker, clock, outcomes, run } = await shop(t, 1);
+    const consumer = await jobs.consume(route, () => sleep(clock, 31_000));
+    await clock.pass(1);
+    if (closesFirst) await consumer.close();
+    broker.cut();
+    await clock.pass(1000);
+    await consumer.close();
+    await clock.pass(20_000);
+    const early = [...outcomes];
+    await clock.pass(8900);
+    const inTime = [...outcomes];
+    await run(2000);
+    assert.deepEqual([early, inTime], [[], [QueueOutcome.release]]);
+  });
+}
+
+test('a message whose session ends while its body is read is released in the next one', async (t) => {
+  const { jobs, broker, clock, on, outcomes, run } = await shop(t, 0);
+  on(queueTake, () => ({ waited: 0n, deliveries: [{ messageId: 1n, token: 1n, attempt: 1, sentAt: 0n }] }));
+  on(queueReadBody, () => void broker.cut());
+  await assert.rejects(clock.until(jobs.receive(route)), { code: 'conn.lost' });
+  await run(1000);
+  assert.deepEqual(outcomes, [QueueOutcome.release]);
+});
+
+test('a received message of an ended session is released once', async (t) => {
+  const { jobs, broker, clock, outcomes, run } = await shop(t, 1);
+  const [message] = await jobs.receive(route);
+  assert.ok(message);
+  broker.cut();
+  await clock.pass(1000);
+  await assert.rejects(message.complete(), { code: 'handle.stale' });
+  await assert.rejects(message.reject('no'), { code: 'handle.stale' });
+  await run(1);
+  assert.deepEqual(outcomes, [QueueOutcome.release]);
+});
 
 test('runUntilSignal fails with the error of a stuck consumer, and closes the client', async (t) => {
   const { jobs, client, clock, log } = await shop(t, 1);

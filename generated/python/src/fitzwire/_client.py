@@ -30,6 +30,7 @@ from ._notice.publisher import BARRIER, Publisher
 from ._queue.client import QueueClient
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
+from ._queue.stale import StaleMessages
 from ._rpc.calls import Rpc, calls_in
 from ._rpc.client import RpcClient
 from ._schedule.client import ScheduleClient
@@ -48,6 +49,7 @@ SERVICES: Final[tuple[type[Service], ...]] = (
     Link,
     Publisher,
     Rpc,
+    StaleMessages,  # before Consumers, so that its releases precede their TAKEs
     Consumers,
     Outboxes,
 )

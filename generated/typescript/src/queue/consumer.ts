@@ -173,7 +173,7 @@ export class QueueConsumer implements AsyncDisposable {
       const arrivedAt = this.#engine.clock.now();
       for (const message of messages)
         this.#slots.put({ session, message, reservedMs: reservationMs, reservedAt, arrivedAt });
-      if (session.over !== undefined) this.#slots.dropLost();
+      if (session.over !== undefined) this.#slots.releaseLost();
       if (this.#state === 'stopped' || !session.taking) this.#slots.releaseBuffer();
       this.#failures = 0;
     } catch (error) {
@@ -248,7 +248,7 @@ export class QueueConsumer implements AsyncDisposable {
 
   #sessionChanged(): void {
     const now = this.#engine.clock.now();
-    this.#slots.dropLost();
+    this.#slots.releaseLost();
     for (const job of this.#slots.running) job.sessionChanged(now);
     this.#changed();
   }

@@ -9,7 +9,8 @@ import { renewFraction } from '../gen/defaults.js';
 import { queueSettle } from '../gen/queue.js';
 import type { QueueMessage } from './message.js';
 import type { Taken } from './receive.js';
-import { releaseUnseen, unfetchedSettlement } from './settle.js';
+import { releaseDeliveries } from './release.js';
+import { unfetchedSettlement } from './settle.js';
 
 /** Returns the messages with their bodies, and keeps them reserved meanwhile. Those that it leaves out are released. */
 export async function fetchBodies(
@@ -24,7 +25,7 @@ export async function fetchBodies(
   const release = (unseen: readonly QueueMessage[]): void => {
     const deliveries = unseen.map(({ delivery }) => delivery);
     for (const message of unseen) kept.delete(message);
-    releaseUnseen(session, selector, deliveries);
+    releaseDeliveries(session, selector, deliveries);
   };
   const everyMs = reservationMs / renewFraction;
   const extend = (): void => {
@@ -44,7 +45,7 @@ export async function fetchBodies(
     release(large.slice(fetched));
     return [...kept];
   } catch (error) {
-    if (!signal?.aborted) {
+    if (!signal?.aborted && session.over === undefined) {
       const failed = large[fetched] as QueueMessage;
       const settlements = [unfetchedSettlement(failed.delivery, error)];
       insist(session, queueSettle, { route: failed.route, settlements });

@@ -24,6 +24,7 @@ import {
 import { Capability } from '../gen/session.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
+import { releaseDeliveries } from './release.js';
 import { checkResult, completionOf, reservationEnded, sendSettle, settlementOf } from './settle.js';
 
 /** What one TAKE asks for. */
@@ -98,6 +99,7 @@ export class QueueMessage {
   #settled = false;
   #committing = false;
   #completing = false; // COMPLETE is in flight
+  #givenUp = false; // a later session releases it
   #result: Uint8Array | undefined;
 
   /** @internal */
@@ -221,9 +223,19 @@ export class QueueMessage {
         this.#session.exchange(queueComplete, this.#key, signal),
       );
       this.#settled = true;
+    } catch (error) {
+      this.#releaseIfStale();
+      throw error;
     } finally {
       this.#completing = false;
     }
+  }
+
+  /** Releases a received message whose outcome has failed if its session has ended, at most once. */
+  #releaseIfStale(): void {
+    if (this.#session.over === undefined || this.#givenUp) return;
+    this.#givenUp = true;
+    releaseDeliveries(this.#session, this.route, [this.#delivery]);
   }
 
   /**
@@ -331,6 +343,7 @@ export class QueueMessage {
       });
     } catch (error) {
       this.#settled = codeOf(error) === 'handle.stale'; // after any other error the caller may try again
+      this.#releaseIfStale();
       throw error;
     }
   }

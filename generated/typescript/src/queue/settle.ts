@@ -5,7 +5,6 @@
 import { cutText, textBytes } from '../base/codec.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, invalid } from '../base/failures.js';
-import { insist } from '../core/requests.js';
 import type { Session } from '../core/session.js';
 import { queueBatchMax, queueReasonBytesMax, queueResultBytesMax, recordValueMax } from '../gen/bounds.js';
 import { queueFetchPauseMs } from '../gen/defaults.js';
@@ -114,17 +113,6 @@ export function sendSettle(
 
 function withoutResult(settlement: Settlement): Settlement {
   return settlement.result === undefined ? settlement : { ...settlement, result: undefined };
-}
-
-/** Releases deliveries that nobody has seen, and does not wait. */
-export function releaseUnseen(session: Session, selector: string, deliveries: readonly QueueDelivery[]): void {
-  const byRoute = new Map<string, QueueSettlement[]>();
-  for (const delivery of deliveries) {
-    addTo(byRoute, delivery.concreteRoute ?? selector, settlementOf(delivery, QueueOutcome.release));
-  }
-  for (const [route, all] of byRoute) {
-    for (const settlements of batchesOf(session, route, all)) insist(session, queueSettle, { route, settlements });
-  }
 }
 
 /** Appends a settlement to those of its queue. */

@@ -202,7 +202,8 @@ export class Job implements Handling {
     // While no KEEP is due, because one is unanswered, a timer must still reveal a stall.
     const dueAt = renewal.dueAt === never && this.#renewing ? now + queueKeepAfterMs : renewal.dueAt;
     this.#lookedAt = now;
-    this.#wakeAt = Math.min(dueAt, this.#limitAt, this.#expired ? never : renewal.deadline);
+    const awaitsDeadline = !this.#expired || (this.#closed && this.#settledBy === undefined);
+    this.#wakeAt = Math.min(dueAt, this.#limitAt, awaitsDeadline ? renewal.deadline : never);
     this.#shop.alarm.set(this.#wakeAt);
   }
 
@@ -234,6 +235,7 @@ export class Job implements Handling {
   close(): void {
     this.#closed = true;
     this.#cancel('the consumer was closed');
+    if (this.#expired) this.look(this.#shop.engine.clock.now());
   }
 
   /** Releases the message, unless it has an outcome. */
@@ -290,11 +292,13 @@ export class Job implements Handling {
         this.#failByTimeout();
       }
     }
-    if (!this.#expired && (now >= this.#renewal.deadline || this.#stall !== undefined)) {
+    const { deadline, orphaned } = this.#renewal;
+    if (!this.#expired && (now >= deadline || orphaned || this.#stall !== undefined)) {
       this.#expired = true;
       this.#cancel(this.#stall ?? 'the reservation may have ended');
-      if (this.#closed) this.release();
     }
+    // Closing uses no attempt, but an expiry would. Until then the handler keeps its place in its group.
+    if (this.#closed && now >= deadline) this.release();
   }
 
   #cancel(why: string): void {

@@ -9,7 +9,7 @@ import { type QueueDelivery, type QueueReadBodyReply, queueReadBody, queueTake }
 import { Capability } from '../gen/session.js';
 import { bodyFileOf, noBytes } from '../transfer/bodies.js';
 import { QueueMessage, reservationOf, secondMs, type Wanted } from './message.js';
-import { releaseUnseen } from './settle.js';
+import { releaseDeliveries } from './release.js';
 
 /** TAKE under the name that errors and spans have for it. */
 export const queueReceive: typeof queueTake = { ...queueTake, name: 'queue.receive' satisfies OperationName };
@@ -44,7 +44,7 @@ export async function take(session: Session, selector: string, taking: Taking): 
   const sentAt = session.engine.clock.now();
   const wait = BigInt(waitMs / secondMs);
   const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles, attachments };
-  const arrived = whenLate(queueTake, (reply) => releaseUnseen(session, selector, reply.deliveries));
+  const arrived = whenLate(queueTake, (reply) => releaseDeliveries(session, selector, reply.deliveries));
   const more = { waitMs, arrived, labelled };
   const { waited, deliveries, files } = await session.exchange(queueReceive, request, signal, more);
   checkDeliveries(session, selector, count, deliveries);
@@ -60,7 +60,7 @@ export async function take(session: Session, selector: string, taking: Taking): 
       if (read !== undefined) messages.push(new QueueMessage(session, route, delivery, read.body, read.files, 0));
     }
   } catch (error) {
-    releaseUnseen(session, selector, deliveries);
+    releaseDeliveries(session, selector, deliveries);
     throw error;
   }
   return { messages, reservedAt: sentAt + Number(waited) };

@@ -40,7 +40,12 @@ export class Renewal {
   committing = false;
   /** Whether a KEEP has succeeded, so that the reservation outlasts its session. */
   kept = false;
-  /** Whether the handler must wait until then, because it may block for longer than its session or its TAKE lasts. */
+  /** Whether the session has ended before that. The broker may still hold the message until the deadline. */
+  orphaned = false;
+  /**
+   * Whether the handler must wait for the first KEEP: it is a last attempt (Q-56), or it may block for longer than its
+   * session or its TAKE lasts.
+   */
   readonly keepsFirst: boolean;
   readonly #message: QueueMessage;
   readonly #reservationMs: number;
@@ -57,7 +62,8 @@ export class Renewal {
     this.#session = session;
     this.#message = message;
     this.#reservationMs = reservationMs;
-    this.keepsFirst = reservationMs > queueResumeMs || reservationMs > reservedMs;
+    const last = message.delivery.keepFirst === true;
+    this.keepsFirst = last || reservationMs > queueResumeMs || reservationMs > reservedMs;
     this.deadline = expiry(reservedAt, reservedMs);
     this.dueAt = this.keepsFirst ? now : Math.min(now + queueKeepAfterMs, reservedAt + reservedMs / renewFraction);
   }
@@ -76,10 +82,10 @@ export class Renewal {
     this.dueAt = never;
   }
 
-  /** Gives up a reservation that has ended with its session, and makes a kept one due in a new session. */
+  /** Gives up a reservation that was not kept in its session, and makes a kept one due in a new session. */
   sessionChanged(): void {
     if (this.#session.over === undefined) return;
-    if (!this.kept) this.deadline = past;
+    if (!this.kept) this.orphaned = true;
     else if (!this.#stopped) this.dueAt = this.#session.engine.live === undefined ? never : past;
   }
 

@@ -84,9 +84,12 @@ export class Slots {
     for (const reserved of this.#buffer.splice(0)) this.#release(reserved);
   }
 
-  /** Forgets the buffered messages of a session that has ended. The broker has requeued them. */
-  dropLost(): void {
-    this.#buffer = this.#buffer.filter(({ session }) => session.over === undefined);
+  /** Releases the buffered messages of a session that has ended. The broker still holds exclusive ones. */
+  releaseLost(): void {
+    for (const reserved of this.#buffer.splice(0)) {
+      if (reserved.session.over === undefined) this.#buffer.push(reserved);
+      else this.#release(reserved);
+    }
   }
 
   #start(job: Job): void {

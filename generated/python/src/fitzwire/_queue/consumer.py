@@ -31,7 +31,7 @@ from .._gen.bounds import (
 from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
 from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueOutcome, QueueTakeRequest
 from .job import Job
-from .message import QueueMessage, Reserved, Term
+from .message import QueueMessage, Reserved
 from .outcomes import Outcome, Outcomes
 from .overdue import Overdue
 from .receive import RECEIVE, take
@@ -174,11 +174,11 @@ class Consumer:
         self._wake.set()
 
     def _admit(self, messages: list[Reserved]) -> None:
-        if not messages or messages[0].session.over is not None:
+        if not messages:
             return
         now = self.engine.clock.now()
         self._buffer.extend([(now, message) for message in messages])
-        if messages[0].session.finishing.done():
+        if messages[0].session.over is not None or messages[0].session.finishing.done():
             self._release_buffer()
         self._start_jobs()
 
@@ -197,9 +197,13 @@ class Consumer:
         if self.terms.prefetch:
             self._limit_prefetch()
 
-    def keeps_first(self, term: Term) -> bool:
-        """Whether a handler has to wait for its first KEEP, because only that secures the whole reservation (Q-33)."""
-        return self.reservation > QUEUE_RESUME_MS / SECOND_MS or self.reservation > term.seconds  # raised meanwhile
+    def keeps_first(self, message: Reserved) -> bool:
+        """Whether a handler has to wait for its first KEEP (Q-33).
+
+        Only that starts a last attempt (Q-56), or secures a reservation that is long or was raised after the TAKE.
+        """
+        seconds = self.reservation
+        return message.delivery.keep_first or seconds > QUEUE_RESUME_MS / SECOND_MS or seconds > message.term.seconds
 
     def stalled(self, since: Seconds) -> str:
         """Raises the reservation so that the next run survives such a stall. Returns the reason for a retry."""
@@ -282,7 +286,7 @@ class Consumer:
             job.renew()
 
     def session_ended(self, session: Session) -> None:
-        self._buffer.clear()
+        self._release_buffer()  # in the next session: the broker still holds messages that exclude others (Q-57)
         for job in self._running:
             job.session_ended(session)
 

@@ -28,6 +28,7 @@ from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
 from .settle_size import check_result
+from .stale import StaleMessages
 
 if TYPE_CHECKING:
     from .job import Job
@@ -61,6 +62,8 @@ class Reserved:
     """The outcome that the message was given."""
     result: bytes | None = None
     """What its completion carries for the job's record."""
+    given_up: bool = False
+    """Whether a later session releases it."""
 
     @property
     def detail(self) -> str:
@@ -97,6 +100,12 @@ class Reserved:
     def check_open(self) -> None:
         if self.outcome is not None:
             raise failure("handle.stale", "this delivery already has an outcome")
+
+    def release_if_stale(self) -> None:
+        """Releases a message that the program has finished with if its session has ended, at most once (Q-30)."""
+        if self.session.over is not None and not self.given_up:
+            self.given_up = True
+            self.session.engine.state(StaleMessages).release(self.route, self.delivery)
 
     async def extend(self, reservation: int) -> None:
         engine, one = self.session.engine, self.delivery
@@ -139,7 +148,11 @@ class Reserved:
             if self.outcome is not QueueOutcome.COMPLETE:  # the broker rejects a repeated COMPLETE with its own code
                 self.check_open()
             request = wire.QueueCompleteRequest(route=self.route, message_id=one.message_id, token=one.token)
-            await self.session.exchange(wire.QUEUE_COMPLETE, request)
+            try:
+                await self.session.exchange(wire.QUEUE_COMPLETE, request)
+            except FitzError:
+                self.release_if_stale()
+                raise
             self.outcome = QueueOutcome.COMPLETE
 
     async def commit(self, commit: Commit) -> list[int]:
@@ -170,6 +183,7 @@ class Reserved:
                 reply = await self.session.exchange(wire.QUEUE_SETTLE, request)
             except FitzError:
                 self.outcome = None
+                self.release_if_stale()
                 raise
             if settlement.message_id in reply.stale:
                 raise reservation_ended()

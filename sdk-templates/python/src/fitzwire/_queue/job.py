@@ -65,7 +65,7 @@ class Job:
             self._cancelled = True
             raise asyncio.CancelledError
         # A start is late if earlier handlers have blocked the event loop. Their blocking must not add up to a stall.
-        if consumer.keeps_first(term) or now > self.start + QUEUE_KEEP_AFTER:
+        if consumer.keeps_first(self._message) or now > self.start + QUEUE_KEEP_AFTER:
             await self._await_keep()
         self._started = True
         if self._message.payloads.body is not None:  # here, so that renewals and the timeout cover it
@@ -95,9 +95,12 @@ class Job:
         """Stores the reservation before the handler can block the event loop. The timeout counts from then on."""
         consumer, self._limit = self._consumer, inf
         self.renew()
+        if not self.renewal.kept:  # without the lock, so that a slow reply delays no other job
+            await self.renewal.renewed.wait()
         async with consumer.starting:
+            await asyncio.sleep(0)  # jobs whose replies came together queue up for the lock
             self.tick()
-            if self.renewing or not self.renewal.kept:
+            if self.renewing:
                 await self.renewal.renewed.wait()
         self.renewal.tick()  # another handler may have blocked since the reply
         if self._cancelled:

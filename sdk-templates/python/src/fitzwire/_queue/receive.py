@@ -118,7 +118,13 @@ def release(messages: Iterable[Reserved]) -> None:
 
 
 def post(outcomes: list[Outcome]) -> None:
-    if outcomes:
-        session = outcomes[0].message.session
+    """Sends outcomes in their messages' session. If that has ended, a later one releases the messages instead."""
+    if not outcomes:
+        return
+    session = outcomes[0].message.session
+    if session.over is not None:
+        for outcome in outcomes:
+            outcome.message.release_if_stale()
+    else:
         for request, _ in batches(session, outcomes):
             session.insist(wire.QUEUE_SETTLE, request)
