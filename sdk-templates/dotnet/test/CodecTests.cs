@@ -215,6 +215,12 @@ public class CodecTests
         }
     }
 
+    /// <summary>Draws every case from one sequence. The seed option of CsCheck only repeats the first case.</summary>
+    private sealed class Seeded<T>(Gen<T> values, PCG random) : Gen<T>
+    {
+        public override T Generate(PCG pcg, Size? min, out Size size) => values.Generate(random, min, out size);
+    }
+
     [Fact]
     public void BytesThatAreRandomChangedOrCutThrowNothingElse()
     {
@@ -230,7 +236,12 @@ public class CodecTests
                 foreach ((int at, byte value) in changes) next[at % next.Length] = value;
                 return next;
             });
-        Gen.OneOf(Gen.Byte.Array[0, 300], changed).Sample(
+        Gen<byte[]> inputs = Gen.OneOf(Gen.Byte.Array[0, 300], changed);
+        if (Environment.GetEnvironmentVariable("FITZ_TEST_SEED") is { Length: > 0 } seed)
+        {
+            inputs = new Seeded<byte[]>(inputs, new PCG(1, ulong.Parse(seed, CultureInfo.InvariantCulture)));
+        }
+        inputs.Sample(
             bytes =>
             {
                 ReadAll(bytes);

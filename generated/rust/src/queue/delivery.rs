@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::client::QueueClient;
 use super::message::{Holder, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
+use super::stale::StaleMessages;
 use crate::base::error::{Error, violation};
 use crate::base::operation::Request;
 use crate::core::method::decode_instant;
@@ -37,6 +38,11 @@ pub(crate) struct Delivery {
 impl Delivery {
     pub fn attempt(&self) -> u32 {
         self.details.attempt
+    }
+
+    /// Whether this is a last attempt, which must be kept before its handler starts.
+    pub(super) fn keeps_first(&self) -> bool {
+        self.details.keep_first == Some(true)
     }
 
     /// The body that has yet to be fetched, before a handler may see the message.
@@ -123,11 +129,12 @@ fn release(session: &Session, selector: &str, deliveries: &[(QueueDelivery, File
         let fit = session.value_max().saturating_sub(SETTLE_BYTES + route.len()) / SETTLEMENT_BYTES;
         for part in run.chunks(fit.max(1)) {
             let settlements = part.iter().map(|(one, _)| Verdict::RELEASE.of(one.message_id, one.token, one.sent_at));
-            session.insist(&QueueSettleRequest {
+            let request = QueueSettleRequest {
                 route: route.to_owned(),
                 settlements: settlements.collect(),
                 ..Default::default()
-            });
+            };
+            StaleMessages::release(session, request);
         }
     }
 }

@@ -96,7 +96,7 @@ pub(crate) struct Job {
 impl Job {
     pub(super) fn new(consumer: &Arc<Consumer>, delivery: &Delivery, number: u64, now: Duration) -> Self {
         let deadline = expiry(delivery.reserved_at, delivery.reserved_for);
-        let keeps_first = consumer.keeps_first();
+        let keeps_first = delivery.keeps_first() || consumer.keeps_first();
         let renewal = (now + QUEUE_KEEP_AFTER).min(delivery.reserved_at + delivery.reserved_for / RENEW_FRACTION);
         let (first_keep, times_out) =
             if keeps_first { (now, Duration::MAX) } else { (renewal, consumer.times_out(now)) };
@@ -131,13 +131,16 @@ impl Job {
 
     /// Runs the handler until it returns or is cancelled, and hands the outcome to the consumer.
     pub(super) async fn run(&self, handler: &Handler, mut message: QueueMessage) {
+        // Before any hook, which could end the process without using the attempt.
+        if self.keeps_first && !Box::pin(self.await_first_keep()).await {
+            self.detect_stall();
+            self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Settled, None);
+            return;
+        }
         let job = Some((message.id, message.attempt));
         let traced = self.engine().begin_handler(operation::QUEUE_PROCESS, &message.route, &message.headers, job);
         let mut began = false;
         let handle = async {
-            if self.keeps_first {
-                Box::pin(self.may_start()).await;
-            }
             began = true;
             // A large body is fetched in the handler's slot, so renewals and the timeout apply to it.
             let unfetched = lock(&self.state).unfetched;
@@ -179,6 +182,15 @@ impl Job {
             (Some(Cancellation::Interrupted(cause)), _) => self.interrupt(cause),
             (None, Some(failed)) => self.fail(&failed, Stage::Settled),
             (None, None) => self.interrupt(LOST),
+        }
+    }
+
+    /// Waits until the first KEEP has succeeded. False: the job is cancelled instead.
+    async fn await_first_keep(&self) -> bool {
+        tokio::select! {
+            biased;
+            () = self.cancelled() => false,
+            _ = self.may_start() => true,
         }
     }
 

@@ -164,7 +164,7 @@ impl Receive {
 
     fn follow_session(&mut self) {
         if self.session.as_ref().is_none_or(|session| session.is_over()) {
-            self.buffer.clear();
+            self.release_buffer(); // the broker holds a job that excludes others until it is released
             self.session = self.engine.session();
             self.busy = self.session.as_ref().map(|session| session.busy(Work::Handover));
             if self.session.is_some() {
@@ -339,8 +339,13 @@ impl Receive {
         match taken {
             Ok(deliveries) => {
                 self.failures = 0;
-                let live = deliveries.into_iter().filter(|delivery| !delivery.reservation.session.is_over());
-                self.buffer.extend(live.map(|delivery| (delivery, now)));
+                for delivery in deliveries {
+                    if delivery.reservation.session.is_over() {
+                        self.release(&delivery);
+                    } else {
+                        self.buffer.push_back((delivery, now));
+                    }
+                }
             }
             Err(error) if error.is_unsent() => {}
             Err(error) if error.passes() || matches!(error.code(), Code::QueueUnauthorized | Code::QueueBadRequest) => {

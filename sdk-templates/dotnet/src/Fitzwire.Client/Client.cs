@@ -108,6 +108,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         new Transactions(),
         new Holds(engine),
         new Coverage(engine),
+        new StaleMessages(),
         new Consumers(),
         new Outboxes(engine),
         new Link(engine),

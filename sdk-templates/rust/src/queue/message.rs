@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use super::client::{QueueClient, check_reservation};
 use super::job::Job;
+use super::stale::StaleMessages;
 use crate::base::clock::Finally;
 use crate::base::codec::cut_text;
 use crate::base::error::{Error, failure, invalid};
@@ -180,7 +181,7 @@ impl QueueMessage {
     /// error of the request.
     pub async fn complete(&self) -> Result<(), Error> {
         match &self.holder {
-            Holder::Caller(reservation) => reservation.complete().await,
+            Holder::Caller(held) => held.complete().await.inspect_err(|_| held.release_if_stale()),
             Holder::Consumer(job) => {
                 job.complete().await.map_err(|error| error.named(operation::QUEUE_COMPLETE, &self.route))
             }
@@ -259,7 +260,9 @@ impl QueueMessage {
 
     async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
         let result = match &self.holder {
-            Holder::Caller(reservation) => reservation.settle(operation::QUEUE_SETTLE, verdict).await,
+            Holder::Caller(held) => {
+                held.settle(operation::QUEUE_SETTLE, verdict).await.inspect_err(|_| held.release_if_stale())
+            }
             Holder::Consumer(job) => job.settle(verdict).await,
         };
         result.map_err(|error| error.named(operation::QUEUE_SETTLE, &self.route))
@@ -336,6 +339,8 @@ pub(crate) struct Reservation {
     sent_at: u64,
     /// The caller of `receive` has sent an outcome, and it has not failed.
     settled: AtomicBool,
+    /// An outcome has failed with its session, so a later session releases the message.
+    released: AtomicBool,
     /// What a completion carries. An empty result is none.
     result: Mutex<Option<Vec<u8>>>,
 }
@@ -349,6 +354,7 @@ impl Reservation {
             token: delivery.token,
             sent_at: delivery.sent_at,
             settled: AtomicBool::new(false),
+            released: AtomicBool::new(false),
             result: Mutex::default(),
         }
     }
@@ -395,6 +401,14 @@ impl Reservation {
 
     fn check_open(&self) -> Result<(), Error> {
         if self.settled.load(Ordering::Relaxed) { Err(already_settled()) } else { Ok(()) }
+    }
+
+    /// Releases a received message of an ended session after a failed outcome, which shows that the program has
+    /// finished with it.
+    fn release_if_stale(&self) {
+        if self.session.is_over() && self.check_open().is_ok() && !self.released.swap(true, Ordering::Relaxed) {
+            StaleMessages::release(&self.session, self.request(Verdict::RELEASE));
+        }
     }
 
     /// Sends PROGRESS in the reservation's session.

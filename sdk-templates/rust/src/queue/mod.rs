@@ -14,4 +14,5 @@ mod renewal;
 mod reporter;
 pub(crate) mod send;
 pub(crate) mod service;
+pub(crate) mod stale;
 mod watchdog;

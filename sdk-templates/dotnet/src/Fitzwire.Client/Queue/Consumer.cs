@@ -216,7 +216,7 @@ internal sealed class Consumer
             }
             var job = new Job(this, next.Reservation, now);
             _running.Add(job);
-            if (_keepsFirst)
+            if (_keepsFirst || next.Reservation.KeepsFirst)
             {
                 job.StartWhenKept();
                 continue;
@@ -248,10 +248,8 @@ internal sealed class Consumer
         _changed.Ring();
     }
 
-    private void Release(Reservation reservation)
-    {
-        if (reservation.Session.Over is null) Outcomes.Add(reservation, Verdict.Release);
-    }
+    /// <summary>Releases a message, also of an ended session, because the broker may still hold it .</summary>
+    private void Release(Reservation reservation) => Outcomes.Add(reservation, Verdict.Release);
 
     // Stalls and failures.
 
@@ -347,7 +345,7 @@ internal sealed class Consumer
 
     public void SessionEnded(Session session)
     {
-        if (_buffer.TryPeek(out var oldest) && oldest.Reservation.Session == session) _buffer.Clear();
+        if (_buffer.TryPeek(out var oldest) && oldest.Reservation.Session == session) ReleaseBuffer();
         foreach (Job job in _running) job.SessionEnded(session);
         _changed.Ring();
     }

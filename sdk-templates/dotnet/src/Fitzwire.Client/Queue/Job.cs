@@ -43,7 +43,10 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Starts the handler, outside the activity or request in which the consumer was made.</summary>
     public void Start() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
-    /// <summary>Has the broker store the reservation first, because the handler may block renewals at once.</summary>
+    /// <summary>
+    /// Has the broker store the reservation first, because this is a last attempt, or the handler may block
+    /// renewals at once.
+    /// </summary>
     public void StartWhenKept()
     {
         _awaitsKeep = true;

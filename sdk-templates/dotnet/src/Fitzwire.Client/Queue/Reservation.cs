@@ -10,6 +10,7 @@ internal sealed class Reservation(
     private byte[]? _result; // travels with the completion
     private bool _settled; // a SETTLE is in flight or answered
     private bool _completed;
+    private bool _released; // an outcome has failed with its session, so a later session releases the message
 
     public Session Session => session;
 
@@ -18,6 +19,9 @@ internal sealed class Reservation(
     public ulong Token => delivery.Token;
 
     public uint Attempt => delivery.Attempt;
+
+    /// <summary>Whether this is a last attempt, which must be kept before its handler starts .</summary>
+    public bool KeepsFirst => delivery.KeepFirst is true;
 
     public string Route => route;
 
@@ -43,15 +47,25 @@ internal sealed class Reservation(
     public static FitzException Stale() =>
         Failures.Of(ErrorCodes.HandleStale, "the reservation has ended, or this delivery already has an outcome");
 
-    /// <summary>Releases messages of one session that no program has seen, and does not wait.</summary>
+    /// <summary>Releases messages of one TAKE that no program works on, and does not wait.</summary>
     public static void Release(Reservation[] reservations)
     {
         foreach (IGrouping<string, Reservation> queue in reservations.GroupBy(reservation => reservation.Route))
         {
             QueueSettlement[] settlements = [.. queue.Select(reservation => reservation.Settlement(Verdict.Release))];
-            Session session = queue.First().Session;
-            session.Insist(Operations.QueueSettle, new() { Route = queue.Key, Settlements = settlements });
+            StaleMessages.Release(queue.First().Session.Engine, new() { Route = queue.Key, Settlements = settlements });
         }
+    }
+
+    /// <summary>
+    /// Releases a received message of an ended session after a failed outcome, which shows that the program has
+    /// finished with it.
+    /// </summary>
+    private void ReleaseIfStale()
+    {
+        if (session.Over is null || HasOutcome || _released) return;
+        _released = true;
+        Release([this]);
     }
 
     /// <summary>Reads a body that did not fit its delivery. It stays absent if the message is gone.</summary>
@@ -149,8 +163,16 @@ internal sealed class Reservation(
         session.Engine.OperationAsync(Operations.QueueComplete, route, async () =>
         {
             if (_settled) throw Stale();
-            await session.ExchangeAsync(
-                Operations.QueueComplete, new() { Route = route, MessageId = Id, Token = Token }, cancellationToken);
+            var request = new QueueCompleteRequest { Route = route, MessageId = Id, Token = Token };
+            try
+            {
+                await session.ExchangeAsync(Operations.QueueComplete, request, cancellationToken);
+            }
+            catch
+            {
+                ReleaseIfStale();
+                throw;
+            }
             _completed = true;
         });
 
@@ -206,6 +228,7 @@ internal sealed class Reservation(
             catch
             {
                 _settled = false;
+                ReleaseIfStale();
                 throw;
             }
             if (reply.Stale.Contains(Id)) throw Stale();
