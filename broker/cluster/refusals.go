@@ -125,6 +125,13 @@ func keepsOut(err error) bool {
 	return errors.As(err, new(*link.Rejection)) || err != nil && err.Error() == errPeersMax.Error()
 }
 
+// failedTLS reports whether only one side of a connection uses TLS, or either has rejected the other's certificate.
+func failedTLS(err error) bool {
+	var op *net.OpError
+	return errors.Is(err, link.ErrSpeaksTLS) || errors.As(err, new(tls.RecordHeaderError)) ||
+		errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, &op) && op.Op == "remote error"
+}
+
 func (m *mesh) lists(name string) bool { return slices.Contains(m.names(), name) }
 
 func hostOf(remote net.Addr) string {
@@ -140,8 +147,7 @@ func (m *mesh) refuse(remote net.Addr, hello link.Hello, why error) {
 	case keepsOut(why):
 		r.node, r.listed = hello.From, m.lists(hello.From)
 		m.refusals.add(r)
-	case errors.Is(why, link.ErrSpeaksTLS), errors.As(why, new(tls.RecordHeaderError)),
-		errors.As(why, new(*tls.CertificateVerificationError)):
+	case failedTLS(why):
 		r.host = hostOf(remote)
 		m.refusals.add(r)
 	}

@@ -1,10 +1,15 @@
 package cluster
 
 import (
+	"crypto/tls"
+	"errors"
+	"net"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/cluster/link"
 	"github.com/fitzwire/fitz/broker/cluster/replica"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -34,5 +39,19 @@ func TestVerdictsAreLimited(t *testing.T) {
 	}
 	if len(r.pending) != bounds.ClusterPeersMax || r.deliver(2*bounds.ClusterPeersMax-1).reason == "" {
 		t.Errorf("%+v", r.pending)
+	}
+}
+
+func TestTLSFailuresAreRefusalsAndSilenceIsNone(t *testing.T) {
+	for _, err := range []error{
+		link.ErrSpeaksTLS, tls.RecordHeaderError{}, &tls.CertificateVerificationError{Err: errors.New("unknown authority")},
+		&net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")},
+	} {
+		if !failedTLS(err) {
+			t.Errorf("%v is no refusal", err)
+		}
+	}
+	if failedTLS(&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}) {
+		t.Error("a timeout is a refusal")
 	}
 }
