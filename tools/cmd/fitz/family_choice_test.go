@@ -112,7 +112,8 @@ func TestEveryCommandStopsIfItsTokensDisagree(t *testing.T) {
 	for _, u := range all {
 		code, _, errs := s.shell(tokenOfOne, s.jwt[2]).run(u.line(), u.input)
 		if asked := s.families(); code != exitUsage || !strings.Contains(errs, "the admin token is for family 1, but the JWT") || len(asked) > 0 {
-			t.Errorf("%s: exit code %d after requests in the families %v: %s", u.line(), code, asked, errs)
+			// Fatal, because a later command that does not stop may wait forever.
+			t.Fatalf("%s: exit code %d after requests in the families %v: %s", u.line(), code, asked, errs)
 		}
 	}
 	if len(all) < 60 {
