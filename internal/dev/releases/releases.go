@@ -1,4 +1,4 @@
-// Package releases reads and extends the list of recorded releases.
+// Package releases reads and extends the list of recorded releases, and builds from their commits.
 package releases
 
 import (
@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -61,6 +62,19 @@ func Last(root string) (Release, error) {
 		return Release{}, err
 	}
 	return list[len(list)-1], nil
+}
+
+// Since returns the releases of the source tree at root from the given version on, oldest first.
+func Since(root, version string) ([]Release, error) {
+	list, err := Read(root)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(list, func(r Release) bool { return r.Version == version })
+	if i < 0 {
+		return nil, fmt.Errorf("%s does not list %s", File, version)
+	}
+	return list[i:], nil
 }
 
 // Unpack writes the files of a commit of the repository at root into the directory dir.
