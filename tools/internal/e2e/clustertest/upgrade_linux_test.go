@@ -16,31 +16,66 @@ import (
 
 const root = "../../../.."
 
-// buildRelease builds a release's fitzd from the Git history, and keeps it under .task for later runs.
+// firstClusterRelease is the first release with clusters.
+const firstClusterRelease = "0.2.0"
+
+// buildRelease builds a release's fitzd from the Git history, and keeps it for later runs.
 func buildRelease(t *testing.T, release releases.Release) string {
-	program, err := filepath.Abs(filepath.Join(root, ".task", "released", "fitzd-"+release.Commit))
+	folder, err := releases.Cached(root, release, "unoptimised-fitzd", func(tree, into string) error {
+		// The dependencies are in the build cache. The rest compiles fastest without optimisation.
+		build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-gcflags=./...=-N -l -dwarf=false", "-ldflags=-s -w", "-o", into, "./broker/cmd/fitzd")
+		if output, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w\n%s", err, output)
+		}
+		return nil
+	})
 	must(t, err)
-	if _, err := os.Stat(program); err == nil {
-		return program
-	}
-	tree, partial := t.TempDir(), fmt.Sprint(program, ".", os.Getpid())
-	must(t, releases.Unpack(root, release.Commit, tree))
-	// The dependencies are in the build cache. The rest compiles fastest without optimisation.
-	build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-gcflags=./...=-N -l -dwarf=false", "-ldflags=-s -w", "-o", partial, "./broker/cmd/fitzd")
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building release %s: %v\n%s", release.Version, err, output)
-	}
-	must(t, os.Rename(partial, program))
-	return program
+	return filepath.Join(folder, "fitzd")
 }
 
-func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
-	t.Parallel()
+// withEarlierReleases runs a test for each release with clusters before the last, because operators may skip versions.
+func withEarlierReleases(t *testing.T, test func(*testing.T, releases.Release)) {
+	list, err := releases.Since(root, firstClusterRelease)
+	must(t, err)
+	for _, release := range list[:len(list)-1] {
+		t.Run(release.Version, func(t *testing.T) { test(t, release) })
+	}
+}
+
+func lastRelease(t *testing.T) releases.Release {
 	last, err := releases.Last(root)
 	must(t, err)
+	return last
+}
+
+//fitz:tier upgrade
+func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
+	t.Parallel()
+	upgradeNodeByNode(t, lastRelease(t))
+}
+
+func TestEarlierReleasesAreUpgradedNodeByNodeUnderWrites(t *testing.T) {
+	t.Parallel()
+	withEarlierReleases(t, upgradeNodeByNode)
+}
+
+func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
+	onlyInFull(t)
+	t.Parallel()
+	failInTurn(t, lastRelease(t))
+}
+
+func TestEarlierReleasesAndThisOneSurviveEachOthersFailures(t *testing.T) {
+	onlyInFull(t)
+	t.Parallel()
+	withEarlierReleases(t, failInTurn)
+}
+
+// upgradeNodeByNode replaces a release with this tree's program on three nodes, under writes.
+func upgradeNodeByNode(t *testing.T, release releases.Release) {
 	c := newCluster(t, 3)
 	current := c.Program
-	c.Program = buildRelease(t, last)
+	c.Program = buildRelease(t, release)
 	must(t, c.Secure(t.Context()))
 	leader := c.found()
 	work := startWorkload(c)
@@ -51,7 +86,7 @@ func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
 		work.awaitWrite()
 		c.whole()
 		if i == 0 {
-			relayBothWays(work, last, n)
+			relayBothWays(work, release, n)
 		}
 		work.awaitWrites(20)
 	}
@@ -68,15 +103,11 @@ func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
 	work.verify()
 }
 
-// Each version in turn leads, sends the other one a snapshot, and dies.
-func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
-	onlyInFull(t)
-	t.Parallel()
-	last, err := releases.Last(root)
-	must(t, err)
+// failInTurn lets a release and this tree's program each lead, send the other one a snapshot, and die.
+func failInTurn(t *testing.T, release releases.Release) {
 	c := newCluster(t, 3)
 	current := c.Program
-	c.Program = buildRelease(t, last)
+	c.Program = buildRelease(t, release)
 	c.found()
 	work := startWorkload(c)
 	upgraded, old := c.Nodes[0], c.Nodes[1]
@@ -103,7 +134,7 @@ func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
 }
 
 // relayBothWays writes through the only upgraded node to an old leader, and the other way round.
-func relayBothWays(w *workload, last releases.Release, upgraded *localcluster.Node) {
+func relayBothWays(w *workload, release releases.Release, upgraded *localcluster.Node) {
 	relay := func(follower, leader, old *localcluster.Node) {
 		warns := func(line string) bool {
 			return strings.Contains(line, "listeners cannot be compared") && strings.HasSuffix(line, "node="+old.Name)
@@ -114,7 +145,7 @@ func relayBothWays(w *workload, last releases.Release, upgraded *localcluster.No
 				return fmt.Errorf("node %s does not lead; handover: %v: %s", leader.Name, err, output)
 			}
 			w.mark(follower, "relayed")
-			if last.Version == "0.2.0" && !slices.ContainsFunc(upgraded.Log(), warns) { // later releases compare listeners
+			if release.Version == "0.2.0" && !slices.ContainsFunc(upgraded.Log(), warns) { // later releases compare listeners
 				return fmt.Errorf("node %s has not warned of node %s", upgraded.Name, old.Name)
 			}
 			return nil
