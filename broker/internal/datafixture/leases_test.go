@@ -38,7 +38,7 @@ func readLeases(dir string, wanted []string, found []facts) {
 			var reply wire.LeaseAcquireReply
 			if value := c.exchange(rawclient.Record(wire.TypeLeaseAcquire, request)); value[0] == 0 {
 				check(reply.DecodeValue(value))
-				found[i].addLeases(elapsed-time.Second, min(before, reply.FencingToken-1))
+				found[i].addLeases(max(elapsed-time.Second, 0), min(before, reply.FencingToken-1))
 				delete(tokens, found[i].number)
 			}
 			c.close()

@@ -1,6 +1,6 @@
 // Command datafixture writes the missing fixtures of a data format with the programs in a folder:
 //
-//	go run ./broker/internal/datafixture bin
+//	go run ./broker/internal/datafixture bin [RELEASE]
 //
 // It adds testdata/format-N, where N is the format that those programs write:
 //
@@ -13,6 +13,10 @@
 //
 //	nodes.tar.gz   the directories of three nodes: two killed, and one closed earlier
 //	members.txt    the ids of the cluster and its nodes
+//
+// With the version of a release it adds testdata/export-RELEASE, also with a contents.txt:
+//
+//	family-N.gz    the export of each family
 //
 // The tests of this package open every fixture with today's broker (ST-12). A fixture that exists is
 // kept. Writing one takes up to two minutes, because a schedule has to fire.
@@ -32,17 +36,17 @@ const fixtures = "broker/internal/datafixture/testdata"
 const firstClusterFormat = 5
 
 func main() {
-	if len(os.Args) != 2 || strings.HasPrefix(os.Args[1], "-") {
-		fmt.Fprintln(os.Stderr, "usage: go run ./broker/internal/datafixture FOLDER_WITH_FITZD_AND_FITZ")
+	if len(os.Args) < 2 || len(os.Args) > 3 || strings.HasPrefix(os.Args[1], "-") {
+		fmt.Fprintln(os.Stderr, "usage: go run ./broker/internal/datafixture FOLDER_WITH_FITZD_AND_FITZ [RELEASE]")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1]); err != nil {
+	if err := run(os.Args[1], strings.Join(os.Args[2:], "")); err != nil {
 		fmt.Fprintln(os.Stderr, "datafixture:", err)
 		os.Exit(1)
 	}
 }
 
-func run(bin string) (err error) {
+func run(bin, release string) (err error) {
 	defer catch(&err)
 	if _, err := os.Stat(fixtures); err != nil {
 		return fmt.Errorf("run this from the root of the repository: %w", err)
@@ -58,6 +62,9 @@ func run(bin string) (err error) {
 	addFixture(fmt.Sprint("format-", format), bin, work, writeSingle)
 	if format >= firstClusterFormat {
 		addFixture(fmt.Sprint("cluster-", format), bin, work, writeCluster)
+	}
+	if release != "" {
+		addFixture("export-"+release, bin, work, writeExports)
 	}
 	return nil
 }
@@ -81,17 +88,29 @@ func addFixture(name, bin, work string, write func(bin, work string, w *workload
 	fmt.Println("wrote", target)
 }
 
-// writeSingle runs the workload on a single broker.
-func writeSingle(bin, work string, w *workload) map[string][]byte {
-	dir := filepath.Join(work, "data")
-	p := startProcess(bin, dir)
-	defer func() { p.kill() }()
+// startFilled returns a single broker that has run the workload.
+func startFilled(bin, dir string, w *workload) *process {
+	p, filled := startProcess(bin, dir), false
+	defer func() {
+		if !filled {
+			p.kill()
+		}
+	}()
 	w.files = writeFiles(p.site, fileFamilies[0])
 	w.each(p.site, (*family).writeFirst)
 	p.stop() // the next start moves the log into table files
 	w.writeLeases(dir)
 	p = startProcess(bin, dir)
 	w.finish(p.site)
+	filled = true
+	return p
+}
+
+// writeSingle returns the directories and the backup of a single broker.
+func writeSingle(bin, work string, w *workload) map[string][]byte {
+	dir := filepath.Join(work, "data")
+	p := startFilled(bin, dir, w)
+	defer func() { p.kill() }()
 	files := map[string][]byte{"backup.gz": compress(p.backup())}
 	p.kill()
 	files["killed.tar.gz"] = compress(pack(dir))

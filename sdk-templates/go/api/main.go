@@ -1,5 +1,5 @@
-// Command api prints the API of the generated package, the typed handles, the test kit and the embedded broker, in the
-// form of tools/cmd/sdkparity. It runs in the folder above its own.
+// Command api prints the API of the generated package, the typed handles, the adapters, the test kit and the embedded
+// broker, in the form of tools/cmd/sdkparity. It runs in the folder above its own.
 package main
 
 import (
@@ -18,7 +18,11 @@ import (
 	"strings"
 )
 
-const folder = "../../generated/go/fitz"
+const (
+	folder = "../../generated/go/fitz"
+	// adapters is the module that can build the packages which have modules of their own.
+	adapters = "adapters"
+)
 
 func main() {
 	if err := run(); err != nil {
@@ -28,19 +32,37 @@ func main() {
 }
 
 func run() error {
-	sdk, err := load(folder)
+	sdk, err := load(".", folder)
 	if err != nil {
 		return err
 	}
 	declarations(sdk, func(kind, name, detail string) { fmt.Printf("%s\t%s\t%s\n", kind, name, detail) })
-	for _, other := range []string{folder + "/typed", "../../fitztest", "../../broker/embedded"} {
-		p, err := load(other)
-		if err != nil {
+	for _, other := range []string{folder + "/typed", folder + "quic", "../../fitztest", "../../broker/embedded"} {
+		if err := printOther(".", other); err != nil {
 			return err
 		}
-		declarations(p, func(_, name, detail string) { fmt.Printf("other\t%s.%s\t%s\n", p.Name(), name, detail) })
 	}
-	return probe(sdk)
+	watermill := sdk.Path() + "watermill"
+	if err := errors.Join(printOther(adapters, sdk.Path()+"otel"), printOther(adapters, watermill)); err != nil {
+		return err
+	}
+	constants := "map[string]any{\n"
+	for _, name := range sdk.Scope().Names() {
+		if strings.HasPrefix(name, "Default") {
+			constants += fmt.Sprintf("%q: p.%[1]s,\n", name)
+		}
+	}
+	return errors.Join(probe(".", sdk.Path(), "probe.go", constants+"}"), probe(adapters, watermill, "watermill.go", ""))
+}
+
+// printOther prints a package that is not compared with the other SDKs.
+func printOther(module, name string) error {
+	p, err := load(module, name)
+	if err != nil {
+		return err
+	}
+	declarations(p, func(_, name, detail string) { fmt.Printf("other\t%s.%s\t%s\n", p.Name(), name, detail) })
+	return nil
 }
 
 func goTool(args ...string) (string, error) {
@@ -50,9 +72,9 @@ func goTool(args ...string) (string, error) {
 	return string(bytes.TrimSuffix(out, []byte("\n"))), err
 }
 
-// load compiles a package and reads its export data.
-func load(folder string) (*types.Package, error) {
-	line, err := goTool("list", "-export", "-f", "{{.ImportPath}} {{.Export}}", folder)
+// load compiles a package and reads its export data. module is the folder in which go runs.
+func load(module, name string) (*types.Package, error) {
+	line, err := goTool("-C", module, "list", "-export", "-f", "{{.ImportPath}} {{.Export}}", name)
 	if err != nil {
 		return nil, err
 	}
@@ -130,26 +152,29 @@ func members(t types.Type) (all []types.Object) {
 	return all
 }
 
-// probe prints what only code inside of the package can see: it builds the package with one more file.
-func probe(p *types.Package) error {
+// probe prints what only code inside of a package can see: it builds the package with one more file from testdata, and
+// calls that file's function Probe with the given arguments.
+func probe(module, importPath, file, arguments string) error {
 	work, err := os.MkdirTemp("", "fitz-api-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	source := fmt.Appendf(nil, "package main\nimport p %q\nfunc main() { p.Probe(map[string]any{\n", p.Path())
-	for _, name := range p.Scope().Names() {
-		if strings.HasPrefix(name, "Default") {
-			source = fmt.Appendf(source, "%q: p.%[1]s,\n", name)
-		}
-	}
-	files, err := json.Marshal(map[string]map[string]string{"Replace": {folder + "/probe.go": "api/testdata/probe.go"}})
-	program, overlay := filepath.Join(work, "main.go"), filepath.Join(work, "overlay.json")
-	err = errors.Join(err, os.WriteFile(program, append(source, "})}"...), 0o600), os.WriteFile(overlay, files, 0o600))
+	dir, err := goTool("-C", module, "list", "-f", "{{.Dir}}", importPath)
 	if err != nil {
 		return err
 	}
-	lines, err := goTool("run", "-overlay", overlay, program)
+	added, err := filepath.Abs(filepath.Join("api/testdata", file))
+	if err != nil {
+		return err
+	}
+	source := fmt.Appendf(nil, "package main\nimport p %q\nfunc main() { p.Probe(%s) }", importPath, arguments)
+	files, err := json.Marshal(map[string]map[string]string{"Replace": {filepath.Join(dir, "probe.go"): added}})
+	program, overlay := filepath.Join(work, "main.go"), filepath.Join(work, "overlay.json")
+	if err := errors.Join(err, os.WriteFile(program, source, 0o600), os.WriteFile(overlay, files, 0o600)); err != nil {
+		return err
+	}
+	lines, err := goTool("-C", module, "run", "-overlay", overlay, program)
 	fmt.Println(lines)
 	return err
 }

@@ -6,12 +6,12 @@ import inspect
 import re
 import sys
 import typing
-from collections.abc import Iterator
 from importlib import import_module
 from types import UnionType
 from typing import Any, Literal, Union, get_args, get_origin
 
-Lines = Iterator[tuple[str, str, object]]
+import adapters
+from adapters import Lines
 
 sys.path.insert(0, sys.argv[1])
 sdk = import_module("fitzwire")
@@ -124,6 +124,7 @@ def lines() -> Lines:
     errors = load("._gen.errors")
     for number, one in [*errors.REFUSALS.items(), *((0, one) for one in errors.CONDITIONS.values())]:
         yield "error", one.code, f"{number} {one.type.__name__} {one.retry} {one.outcome}"
+    yield from adapters.lines(sys.argv[1])
 
 
 for line in lines():

@@ -12,7 +12,7 @@ func extends(surface string, old line, detail string) bool {
 	if old.detail == detail || old.detail == "" {
 		return true
 	}
-	if old.kind == "default" || old.kind == "error" {
+	if old.kind == "default" || old.kind == "error" || old.kind == "sample" {
 		return false
 	}
 	if old.kind == "minimum" || old.kind == "maximum" {

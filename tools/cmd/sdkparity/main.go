@@ -6,7 +6,7 @@
 //	sdkparity [--quiet] [--record] [--only go,python,programs]
 //	sdkparity release [--version V] [--only go,python,programs] [COMMIT]
 //
-// The second form records a commit as a release: its surfaces, its spec and its data fixtures.
+// The second form records a commit as a release: its surfaces, its spec, its data fixtures and its scaffold.
 //
 // The program in sdk-templates/<language>/api prints an API as lines of kind, name and detail, with tabs between them
 // and with names as that language has them:
@@ -19,6 +19,7 @@
 //	default   Type.name     what an option resolves to when it is not given; times in seconds or with a unit
 //	constant  name          a default of the specification, in the same form
 //	other     name          signature of what is only compared with the record, such as the test kit
+//	sample    name          what an adapter makes of a fixed input; it is only compared with the record
 package main
 
 import (

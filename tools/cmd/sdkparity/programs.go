@@ -23,6 +23,7 @@ const programs = "programs"
 var programKinds = []string{
 	"command", "arguments", "flag", "choice", "exit", "json", "variable", "setting", "limit", "minimum",
 	"route", "parameter", "field", "metric", "label", "task", "package", "document", "key", "maximum", "sample",
+	"role", "telemetry",
 }
 
 // surface collects the lines of the surface programs.
@@ -44,7 +45,7 @@ func readPrograms(ctx context.Context) ([]line, error) {
 
 // declarations adds what the specification and the Taskfile declare.
 func (s *surface) declarations() error {
-	return errors.Join(s.settings(), s.limits(), s.clientVariables(), s.metrics(), s.admin(), s.tasks())
+	return errors.Join(s.settings(), s.limits(), s.clientVariables(), s.telemetry(), s.metrics(), s.admin(), s.tasks())
 }
 
 func readYAML(file string, into any) error {
@@ -133,6 +134,26 @@ func (s *surface) clientVariables() error {
 	return err
 }
 
+// telemetry adds the names of the SDKs' spans, attributes, metrics and events.
+func (s *surface) telemetry() error {
+	type names map[string]struct{ Name, Kind, Unit string }
+	var spec struct {
+		Telemetry struct {
+			System                                  string
+			Operations, Attributes, Metrics, Events names
+		}
+	}
+	err := readYAML("spec/sdk.yaml", &spec)
+	t := spec.Telemetry
+	s.add("telemetry", t.System, "system")
+	for kind, all := range map[string]names{"span": t.Operations, "attribute": t.Attributes, "metric": t.Metrics, "event": t.Events} {
+		for _, one := range all {
+			s.add("telemetry", one.Kind+" "+one.Unit, kind, one.Name)
+		}
+	}
+	return err
+}
+
 func (s *surface) metrics() error {
 	var spec struct {
 		Metrics map[string][]struct {
@@ -172,6 +193,7 @@ type schema struct {
 func (s *surface) admin() error {
 	var api struct {
 		Paths map[string]map[string]struct {
+			LeastRole  string `yaml:"x-least-role"`
 			Parameters []struct {
 				Name     string
 				Required bool
@@ -217,6 +239,7 @@ func (s *surface) admin() error {
 				}
 			}
 			s.add("route", strings.Join(required, " "), route)
+			s.add("role", operation.LeastRole, route)
 			for status, response := range operation.Responses {
 				for _, content := range response.Content {
 					if status < "300" {

@@ -57,15 +57,16 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 	}
 }
 
-func TestRaisedMinimumsAndChangedDefaultsAreFound(t *testing.T) {
+func TestChangedValuesAreFound(t *testing.T) {
 	t.Chdir("../../..")
 	_, recorded, err := api{Name: programs}.readRecord()
 	if err != nil {
 		t.Fatal(err)
 	}
 	changed := t.TempDir()
-	edit := strings.NewReplacer("least: 1000,", "least: 1001,", "localhost:4191", "localhost:5191", "default: tid", "default: org")
-	for _, file := range []string{"spec/bounds.yaml", "spec/broker.yaml"} {
+	edit := strings.NewReplacer("least: 1000,", "least: 1001,", "localhost:4191", "localhost:5191", "default: tid", "default: org",
+		"name: fitz.reconnects", "name: fitz.sessions", `"x-least-role": "viewer"`, `"x-least-role": "operator"`)
+	for _, file := range []string{"spec/bounds.yaml", "spec/broker.yaml", "spec/sdk.yaml", "generated/docs/openapi.json"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -74,7 +75,7 @@ func TestRaisedMinimumsAndChangedDefaultsAreFound(t *testing.T) {
 	}
 	t.Chdir(changed)
 	var s surface
-	if err := errors.Join(s.settings(), s.limits()); err != nil {
+	if err := errors.Join(s.settings(), s.limits(), s.telemetry(), s.admin()); err != nil {
 		t.Fatal(err)
 	}
 	lines, err := parse(programs, s.String())
@@ -82,8 +83,11 @@ func TestRaisedMinimumsAndChangedDefaultsAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	findings := strings.Join(api{programs, lines}.broken(recorded, nil), "\n")
-	for _, want := range []string{"minimum\tconnect_wait_ms\t1000", "default\ttcp\t", "default\tfamily_claim\ttid"} {
-		if !strings.Contains(findings, "changed: "+want) {
+	for _, want := range []string{
+		"changed: minimum\tconnect_wait_ms\t1000", "changed: default\ttcp\t", "changed: default\tfamily_claim\ttid",
+		"changed: role\tGET /v1/leases\tviewer", "removed: telemetry\tmetric fitz.reconnects\t",
+	} {
+		if !strings.Contains(findings, want) {
 			t.Errorf("no finding for %q", want)
 		}
 	}

@@ -29,8 +29,8 @@ const (
 
 var versionForm = regexp.MustCompile(`^(0|[1-9]\d{0,8})(\.(0|[1-9]\d{0,8})){2}$`)
 
-// release records a commit's surfaces, spec and data fixtures in the working tree. It only adds what is missing. The
-// revision defaults to HEAD, and the version to that of the commit.
+// release records a commit's surfaces, spec, data fixtures and scaffold in the working tree. It only adds what is missing.
+// The revision defaults to HEAD, and the version to that of the commit.
 func (c *command) release(ctx context.Context, revision, version string) error {
 	list, err := releases.Read(".")
 	if err != nil {
@@ -72,7 +72,10 @@ func (c *command) release(ctx context.Context, revision, version string) error {
 		return err
 	}
 	if slices.ContainsFunc(apis, func(a api) bool { return a.Name == programs }) {
-		if err := c.writeFixtures(ctx, tree, commit); err != nil {
+		if err := c.writeFixtures(ctx, tree, r); err != nil {
+			return err
+		}
+		if err := c.writeScaffold(ctx, tree, r.Version); err != nil {
 			return err
 		}
 	}
@@ -86,7 +89,7 @@ func (c *command) release(ctx context.Context, revision, version string) error {
 func resolve(ctx context.Context, revision string) (string, error) {
 	if revision == "" {
 		changed, err := gitOutput(ctx, "status", "--porcelain", "--", ".",
-			":!"+recordFolder, ":!"+releasedSpecs, ":!"+fixtureWriter+"/testdata")
+			":!"+recordFolder, ":!"+releasedSpecs, ":!"+fixtureWriter+"/testdata", ":!"+scaffolds)
 		if err != nil {
 			return "", err
 		}
@@ -192,15 +195,16 @@ func (c *command) writeSpec(r releases.Release, sources map[string][]byte) error
 	return nil
 }
 
-// writeFixtures builds the release's programs, and has them write the data fixtures that their format lacks.
-func (c *command) writeFixtures(ctx context.Context, tree, commit string) error {
+// writeFixtures builds the release's programs, and has them write their exports, and the data fixtures that their
+// format lacks.
+func (c *command) writeFixtures(ctx context.Context, tree string, r releases.Release) error {
 	fmt.Fprintln(c.out, "building fitzd and fitz for the data fixtures")
-	stamp := fmt.Sprintf("-ldflags=-s -w -X %s/internal/version.Commit=%.12s", rootModule, commit)
+	stamp := fmt.Sprintf("-ldflags=-s -w -X %s/internal/version.Commit=%.12s", rootModule, r.Commit)
 	build := exec.CommandContext(ctx, "go", "-C", tree, "build", stamp, "-o", "bin/", "./broker/cmd/fitzd", "./tools/cmd/fitz")
 	if _, err := output(build); err != nil {
 		return err
 	}
-	text, err := output(exec.CommandContext(ctx, "go", "run", "./"+fixtureWriter, filepath.Join(tree, "bin")))
+	text, err := output(exec.CommandContext(ctx, "go", "run", "./"+fixtureWriter, filepath.Join(tree, "bin"), r.Version))
 	fmt.Fprint(c.out, text)
 	return err
 }

@@ -36,7 +36,13 @@ func candidate(t *testing.T) releases.Release {
 import "os"
 func main() {
 	programs, _ := os.ReadDir(os.Args[1])
-	for _, p := range programs { os.Stdout.WriteString("fixture by " + p.Name() + "\n") }
+	for _, p := range programs { os.Stdout.WriteString("fixture by " + p.Name() + " " + os.Args[2] + "\n") }
+}`)
+	writeFile(t, "codegen/cmd/fitzgen/main.go", `package main
+import "os"
+func main() {
+	os.WriteFile("domain.yaml", []byte(os.Args[3]), 0o600)
+	os.Stdout.WriteString("written: domain.yaml\nchanged: spec/fitz.yaml\n")
 }`)
 	writeFile(t, "sdk-templates/go/api/reader", "")
 	commitWith(t, "other|", "other|kit.Stop\nother|")
@@ -81,7 +87,10 @@ func TestReleaseRecordsTheNamedCommitOnce(t *testing.T) {
 	first := candidate(t)
 	expectRelease(t, "go", "candidate", "0.10.0", true, "wrote spec/released/0.10.0")
 	expect(t, command{}, "other|", "other|kit.Stop\nother|", false, "dotnet: the API of v0.10.0 was not recorded")
-	expectRelease(t, "", "candidate", "", true, "fixture by fitzd")
+	expectRelease(t, "", "candidate", "", true, "fixture by fitzd 0.10.0")
+	if text, err := os.ReadFile(scaffolds + "/0.10.0/domain.yaml"); string(text) != "counter" {
+		t.Errorf("the recorded scaffold is %q, %v", text, err)
+	}
 	if last, err := releases.Last("."); err != nil || last.Version != "0.10.0" || last.Digest != first.Digest {
 		t.Errorf("%+v, %v; want the digest %s", last, err, first.Digest)
 	}
