@@ -128,6 +128,12 @@ tasks:
     cmds:
       - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
+  check:compat:behaviour:
+    desc: Run each release's client scenarios against today's broker, with that release's Go SDK; select with -- --release V --scenario 'ID*'
+    env: {GOGC: 400}
+    cmds:
+      - go run ./tools/cmd/sdkbehaviour {{.CLI_ARGS}}
+
   check:selftest:
     desc: Verify that each check fails on a deliberately broken copy
     cmds:
