@@ -136,7 +136,7 @@ func (c *command) check(
 	if err != nil {
 		return 0, nil, fmt.Errorf("%s: %w", correctionsFile, err)
 	}
-	s := suite{built: built, root: work, broker: broker}
+	s := suite{built: built, root: work, broker: broker, log: c.out}
 	if err := s.prepare(files); err != nil {
 		return 0, nil, err
 	}

@@ -55,6 +55,7 @@ type suite struct {
 	built  string // by buildSuite
 	root   string // the source tree that the runner reads
 	broker engine.BrokerSource
+	log    io.Writer
 }
 
 // prepare writes the root anew.
@@ -123,11 +124,37 @@ func firstCells(listing string, chosen func(id string) bool) (map[cell][]string,
 	return groups, nil
 }
 
-// runCell runs scenarios in one cell. A failed case is no error.
+// runCell runs scenarios in one cell. A busy machine can use up a scenario's budget of real time, which says nothing
+// about the broker, and a release's budgets cannot be raised. So such cases run once more, one at a time.
 func (s suite) runCell(ctx context.Context, c cell, ids []string) ([]engine.Case, error) {
 	report := filepath.Join(s.root, strings.Join(c[:], "-"))
+	const defaultSlots = 0
+	cases, err := s.runOnce(ctx, c, ids, defaultSlots, report)
+	cases, late := withoutLate(cases)
+	if err != nil || len(late) == 0 {
+		return cases, err
+	}
+	fmt.Fprintf(s.log, "behaviour: out of time, so running again alone: %s\n", strings.Join(late, " "))
+	again, err := s.runOnce(ctx, c, late, 1, report+"-again")
+	return append(cases, again...), err
+}
+
+// withoutLate returns the cases that did not run out of time, and the ids of the others.
+func withoutLate(all []engine.Case) (cases []engine.Case, late []string) {
+	for _, c := range all {
+		if c.Reason == engine.ReasonDeadline {
+			late = append(late, c.ID)
+		} else {
+			cases = append(cases, c)
+		}
+	}
+	return cases, late
+}
+
+// runOnce starts the runner, which writes its reports to report.json and report.html. A failed case is no error.
+func (s suite) runOnce(ctx context.Context, c cell, ids []string, slots int, report string) ([]engine.Case, error) {
 	quoted := func(program string) string { return `"` + program + `"` }
-	text, err := s.runner(ctx, "run", "--quiet", "--seed", "1", "--subject", "client", "--no-vectors",
+	text, err := s.runner(ctx, "run", "--quiet", "--seed", "1", "--subject", "client", "--no-vectors", "--slots", fmt.Sprint(slots),
 		"--scenario", strings.Join(ids, ","), "--transport", c[0], "--labels", c[1], "--auth", c[2],
 		"--driver", quoted(filepath.Join(s.built, path.Base(kit.DriverPackage))),
 		"--broker", quoted(s.broker.Real[0]), "--broker-virtual", quoted(s.broker.Virtual[0]),

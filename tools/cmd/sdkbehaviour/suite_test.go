@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/conformance/engine"
 )
 
 func TestEachScenarioRunsInItsFirstCell(t *testing.T) {
@@ -11,6 +13,15 @@ func TestEachScenarioRunsInItsFirstCell(t *testing.T) {
 	groups, err := firstCells(listing, func(id string) bool { return id != "C" })
 	if got := fmt.Sprint(groups, err); got != "map[[tcp on anonymous]:[A] [ws on token]:[B]] <nil>" {
 		t.Error(got)
+	}
+}
+
+func TestOnlyACaseThatRanOutOfTimeIsRepeated(t *testing.T) {
+	cases, late := withoutLate([]engine.Case{
+		{ID: "A"}, {ID: "B", Reason: engine.ReasonDeadline}, {ID: "C", Reason: engine.ReasonMissing},
+	})
+	if len(cases) != 2 || fmt.Sprint(late) != "[B]" {
+		t.Errorf("keeps %d cases, and repeats %v", len(cases), late)
 	}
 }
 
