@@ -107,9 +107,13 @@ func apply(text string, list []*correction) (string, error) {
 	return text, nil
 }
 
+// differences are the reasons with which a case fails if only an expectation differs. Every scenario expects that the
+// broker holds nothing at its end.
+var differences = []string{engine.ReasonExpectation, engine.ReasonMissing, engine.ReasonBrokerLeft}
+
 // verdict returns what is wrong with a case, or nothing. For a control, omitted is the correction that it lacks.
 func verdict(c engine.Case, omitted *correction) string {
-	differs := c.Verdict == engine.Fail && (c.Reason == engine.ReasonExpectation || c.Reason == engine.ReasonMissing)
+	differs := c.Verdict == engine.Fail && slices.Contains(differences, c.Reason)
 	switch {
 	case omitted == nil && c.Verdict == engine.Pass, omitted != nil && differs:
 		return ""
