@@ -433,13 +433,13 @@ class Session:
         if call.op.type != type:
             raise violation("a reply to another request")
         call.parked = False
-        self._arrived(call)
         if call.queued is not None and call.queued(value):
             if call.waiting:
                 raise violation("a third reply")
             call.waiting = True
-            return
-        del self._pending[label]
+            return self._arrived(call)
+        del self._pending[label]  # first, or `settle` would find a writer that parks still waiting
+        self._arrived(call)
         self.engine.progress.ring()
         if call.late:
             self._given_up -= 1

@@ -82,6 +82,8 @@ class Holds(Service):
         """Of the calls of `hold` that have not returned."""
         self.fewer: Bell = Bell()
         """Rings when such a call or a release has ended."""
+        self.closed: FitzError | None = None
+        """Set by `close`, after which nothing would release a new key."""
         self._releases = 0
 
     def opened(self, session: Session, restarted: bool) -> None:
@@ -108,6 +110,7 @@ class Holds(Service):
 
     def close(self, closed: FitzError) -> None:
         """Starts to release every key that a closing client holds, or may have been granted."""
+        self.closed = closed
         for hold in list(self.held):
             hold.release(hold.claim.lost("the client was closed", closed))
         for scope in self.waiting:

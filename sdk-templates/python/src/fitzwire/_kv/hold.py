@@ -8,7 +8,7 @@ from math import ceil, inf
 from typing import Final
 
 from .._base.clock import TICK, Scope, Seconds
-from .._base.error import FitzError
+from .._base.error import FitzError, changed
 from .._base.expiry import expiry
 from .._base.failures import invalid, is_unsent, is_worth_resending
 from .._core.engine import Engine
@@ -125,7 +125,8 @@ class Bid:
             await self._confirm(session)
         if clock.reached(expiry(sent, self._ttl)):
             raise self._claim.lost("the broker's reply came after the deadline")
-        self._engine.check_open()
+        if (closed := self._engine.state(Holds).closed) is not None:  # a client that drains still returns the grant
+            raise changed(closed)
         return Hold(self._engine, self._claim, self._version, self._ttl, sent)
 
     async def _ask(self, session: Session) -> bool:
