@@ -403,8 +403,8 @@ func (c *engine) exchange(
 			attempt >= sdk.DefaultRetryAttempts {
 			return in(op.Name, route, err)
 		}
-		if sleep(ctx, c.clock, c.delay(sdk.DefaultRetryBackoff, attempt-1)) != nil {
-			return ctx.Err()
+		if err := c.pause(ctx, c.delay(sdk.DefaultRetryBackoff, attempt-1)); err != nil {
+			return in(op.Name, route, err)
 		}
 	}
 }

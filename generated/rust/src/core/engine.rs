@@ -500,7 +500,7 @@ impl Engine {
                 Err(error) if again(&error) && R::READ_ONLY && attempt < RETRY_ATTEMPTS => {}
                 result => return result,
             }
-            self.clock().sleep(self.delay(RETRY_BACKOFF, attempt - 1)).await;
+            self.pause(self.delay(RETRY_BACKOFF, attempt - 1)).await?;
             attempt += 1;
         }
     }

@@ -99,7 +99,7 @@ pub(crate) async fn sync(engine: &Arc<Engine>, level: Level) -> Result<(), Error
             if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
                 return Err(error);
             }
-            engine.clock().sleep(engine.delay(RETRY_BACKOFF, attempt - 1)).await;
+            engine.pause(engine.delay(RETRY_BACKOFF, attempt - 1)).await?;
             attempt += 1;
         }
         if level == Level::Accepted { Ok(()) } else { coverage.cover(written) }

@@ -88,8 +88,8 @@ async fn hold(
     let taken = tokio::select! {
         biased;
         () = granted.closed() => Err(closed()), // nobody reads it
-        reason = engine.closed.wait() => Err(reason),
-        taken = holding.take(wait) => taken,
+        taken = holding.take(wait) => taken, // a client that drains waits for the reply (W-57)
+        () = engine.closing.wait() => Err(closed()),
     };
     match taken {
         Ok((version, tenure)) => {
