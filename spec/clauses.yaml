@@ -789,7 +789,7 @@ clauses:
   W-64: {proof: [{test: broker/session TestClientHelloForms}]}
   W-65: {proof: [{test: broker/session TestPing}, {scenario: client/WIRE-PING}, {scenario: client/WIRE-HEARTBEAT}]}
   W-66: {proof: [{test: broker/session TestIdleTimeout}, {test: broker/session TestPausedTimeDoesNotCount}, {scenario: client/WIRE-HEARTBEAT}, {scenario: session/W-66-NO-HEARTBEAT}, {test: broker/config TestPrecedence}, {test: broker/config TestMistakes}, {test: sdk-templates/go/package/tests TestLostBeforeTheBrokerIsTiredOfWaiting}]}
-  W-67: {proof: [{test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}, {scenario: queue/QUEUE-SDK-LEAVING-RENEWALS}]}
+  W-67: {proof: [{test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}, {scenario: queue/QUEUE-SDK-LEAVING-RENEWALS}, {scenario: client/CLIENT-IN-FLIGHT}]}
   W-68: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {test: broker/lease TestLostNotificationsEndRegistrations}]}
   W-70: {proof: [{test: broker/lease TestCancelOneOfSeveral}]}
   W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker/internal/e2e TestCancelWaitingAcquire}]}

@@ -176,6 +176,10 @@ func TestVerdicts(t *testing.T) {
 			engine.Fail, engine.ReasonExpectation, "expected 0, got 1", "always.1", false},
 		{"within a repeat", "subject: broker\ntime: real\nsteps:\n  - peer: p1\n  - repeat: {times: 2, steps: [{mark: m}, {check: {value: 1, is: 2}}]}\n",
 			engine.Fail, engine.ReasonExpectation, "expected 2, got 1", "2.2", false},
+		{"within a routine", "subject: broker\ntime: real\nvars: {v: 2}\nsteps:\n  - {routine: r, steps: [{check: {value: $v, is: 2}}]}\n" +
+			"  - run: r\n  - set: {v: 1}\n  - run: r\n", engine.Fail, engine.ReasonExpectation, "expected 2, got 1", "1.1", false},
+		{"recursion", "subject: broker\ntime: real\nvars: {v: r}\nsteps:\n  - {routine: q, steps: [{set: {w: 1}}]}\n" +
+			"  - {routine: r, steps: [{run: $v}]}\n  - run: r\n", engine.Fail, engine.ReasonScenario, "runs itself", "2.1", false},
 		{"in the background", "subject: broker\ntime: real\nsteps:\n  - background: b\n    times: 1\n    steps: [{check: {value: 1, is: 2}}]\n",
 			engine.Fail, engine.ReasonExpectation, "expected 2, got 1", "1.1", false},
 		{"no encoding", "subject: broker\ntime: real\nsteps:\n  - peer: p1\n  - {do: lease.query, on: p1, args: {rout: x}}\n",

@@ -114,6 +114,7 @@ type exec struct {
 	unnamed     int // rules and faults that no step has named
 	marks       map[string]moment
 	cursors     map[string]uint64 // Seq of the last event of a handle that `event` took
+	routines    map[string][]scenario.Step
 	backgrounds map[string]*background
 	beside      int             // backgrounds that run
 	resting     map[string]bool // brokers that a step has stopped
@@ -391,6 +392,9 @@ func (x *exec) lookup(name string) (any, bool) {
 			return nil, false
 		}
 		return x.spec.Bound(rest), true
+	}
+	if head == scenario.VarInFlight && inside {
+		return x.spec.InFlight(rest)
 	}
 	if head == scenario.VarCA || head == scenario.VarOtherCA {
 		return x.file(head)

@@ -917,9 +917,12 @@ func (x *exec) doInject(_ context.Context, s *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	conn := 0 // the latest
-	if x.bodies != nil {
-		conn = l.mainSession()
+	conn, err := x.number(s, "conn", 0) // 0 is the latest
+	if err != nil {
+		return err
 	}
-	return encoding(l.Inject(conn, oracle.Direction(s.Text("dir")), r))
+	if conn == 0 && x.bodies != nil {
+		conn = int64(l.mainSession())
+	}
+	return encoding(l.Inject(int(conn), oracle.Direction(s.Text("dir")), r))
 }

@@ -80,7 +80,8 @@ func (s *slot) run(ctx context.Context, cell Cell, begin time.Time) Case {
 		},
 		fakes: map[string]*fakebroker.Broker{}, links: map[string]*link{}, peers: map[string]*rawpeer.Peer{}, clients: map[string]bool{},
 		calls: map[string]running{}, rules: map[string]lifter{}, marks: map[string]moment{}, cursors: map[string]uint64{},
-		backgrounds: map[string]*background{}, resting: map[string]bool{},
+		backgrounds: map[string]*background{},
+		routines:    map[string][]scenario.Step{}, resting: map[string]bool{},
 	}
 	// A case that has not ended may hold the locks that its bodies and its report need.
 	ended, err := s.engine.watchHang(cell, func() error { return s.perform(ctx, x) })

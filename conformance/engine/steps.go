@@ -41,6 +41,7 @@ func init() {
 		"pause_broker": (*exec).doBroker, "resume_broker": (*exec).doBroker, "drain_broker": (*exec).doBroker,
 		"broker_stats": (*exec).doBrokerStats, "broker_holds": (*exec).doBrokerHolds,
 		"repeat": (*exec).doRepeat, "each": (*exec).doEach, "eventually": (*exec).doEventually,
+		"routine": (*exec).doRoutine, "run": (*exec).doRun,
 		"background": (*exec).doBackground, "end": (*exec).doEnd, "set": (*exec).doSet, "check": (*exec).doCheck,
 	}
 }
@@ -275,7 +276,7 @@ func (x *exec) doJoin(ctx context.Context, s *scenario.Step) error {
 func (x *exec) finish(ctx context.Context, s *scenario.Step, name string, r running) error {
 	out, err := x.end(ctx, r)
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return x.judge(s, name, out)
 }
@@ -358,6 +359,9 @@ func (x *exec) doAwait(ctx context.Context, s *scenario.Step) error {
 	e, err := log.Await(ctx, f, int(n))
 	if err != nil {
 		return err
+	}
+	if s.Has("save_label") {
+		x.set(s.Text("save_label"), e.Label)
 	}
 	return x.save(s, fields(x.spec, e))
 }

@@ -11,6 +11,8 @@ var examples = map[string]func(*Spec) []any{
 	"capabilities":       (*Spec).announced,
 	"methods":            (*Spec).Methods,
 	"long_polls":         (*Spec).longPolls,
+	"awaited_calls":      (*Spec).awaitedCalls,
+	"abandoned_calls":    (*Spec).abandonedCalls,
 	"subscriptions":      (*Spec).subscriptionExamples,
 	"later_capabilities": (*Spec).laterCapabilities,
 	"job_options":        (*Spec).jobOptions,
@@ -96,15 +98,21 @@ func (s *Spec) longPolls() []any {
 		if !m.parks {
 			continue
 		}
-		f := m.request.layout.find("wait")
-		wait := max(longPollMs/unitMs[f.unit], f.min)
-		if f.largest > 0 {
-			wait = min(wait, f.largest)
-		}
-		wait = min(wait, ^uint64(0)>>(64-8*f.width))
-		call := m.call(with(s.example(m.request), f.name, wait), []Value{s.example(m.reply)})
-		call["wait_ms"] = wait * unitMs[f.unit]
+		request, waitMs := s.longPoll(m)
+		call := m.call(request, []Value{s.example(m.reply)})
+		call["wait_ms"] = waitMs
 		all = append(all, call)
 	}
 	return all
+}
+
+// longPoll returns a request of a method that parks, and its wait in milliseconds.
+func (s *Spec) longPoll(m method) (Value, uint64) {
+	f := m.request.layout.find("wait")
+	wait := max(longPollMs/unitMs[f.unit], f.min)
+	if f.largest > 0 {
+		wait = min(wait, f.largest)
+	}
+	wait = min(wait, ^uint64(0)>>(64-8*f.width))
+	return with(s.example(m.request), f.name, wait), wait * unitMs[f.unit]
 }

@@ -21,7 +21,9 @@ func Load(fsys fs.FS) (*Spec, error) { return LoadIndex(fsys, "fitz.yaml") }
 
 // LoadIndex is Load for an index of another name.
 func LoadIndex(fsys fs.FS, index string) (*Spec, error) {
-	l := &loader{fsys: fsys, sets: map[string]node{}, spec: &Spec{bounds: map[string]*bound{}, schemes: map[string]*scheme{}, byName: map[string]*message{}}}
+	l := &loader{fsys: fsys, sets: map[string]node{}, spec: &Spec{
+		bounds: map[string]*bound{}, schemes: map[string]*scheme{}, byName: map[string]*message{}, operations: map[string]operation{},
+	}}
 	l.load(index)
 	if l.err != nil {
 		return nil, fmt.Errorf("oracle: %w", l.err)
@@ -369,6 +371,7 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 	request := &message{domain: d, name: full, number: typ, form: Request, up: true, layout: l.layout(full, op.get("request"), d), mistakes: f,
 		clauses: op.get("clauses").texts(), refuses: !carried}
 	l.add(request)
+	l.spec.operations[full] = operationOf(d, name, op)
 	if op.get("reply").str() != "none" {
 		reply := &message{domain: d, name: full, number: typ, form: Reply, down: true, reply: true, layout: l.layout(full, op.get("reply"), d), clauses: op.get("clauses").texts()}
 		if other := op.get("other_reply", "fields"); other.has() {

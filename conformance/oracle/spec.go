@@ -67,6 +67,7 @@ type Spec struct {
 	messages      []*message
 	methods       []method
 	subscriptions []subscription
+	operations    map[string]operation
 	byName        map[string]*message // the message that a name means; requests of operations
 	bounds        map[string]*bound
 	errors        []ErrorRow

@@ -8,6 +8,9 @@ type subscription struct {
 	push string // the full name of its message
 }
 
+// unsubscribe returns the name of the operation that ends its registration.
+func (sub subscription) unsubscribe() string { return sub.request.domain.name + ".unsubscribe" }
+
 // IsSubscription reports whether a name, such as counter.watch, is that of a generated subscription.
 func (s *Spec) IsSubscription(name string) bool {
 	return slices.ContainsFunc(s.subscriptions, func(sub subscription) bool { return sub.name == name })
@@ -35,21 +38,24 @@ func (s *Spec) subscriptionExamples() []any {
 			needs = append(needs, sub.needs)
 		}
 		selector := s.sampleRoute(d.scheme, true)
-		unsubscribe := s.byName[d.name+".unsubscribe"]
+		unsubscribe := s.byName[sub.unsubscribe()]
 		all = append(all, map[string]any{
 			"name": sub.name, "domain": d.name, "number": d.number, "needs": needs, "refusal": sub.refusals(s)[0],
 			"selector": selector, "invalid": d.scheme.name + s.grammar.separator,
-			"subscribe":   map[string]any{"message": sub.request.name, "request": selecting(sub.request, selector)},
-			"unsubscribe": map[string]any{"message": unsubscribe.name, "request": selecting(unsubscribe, selector)},
+			"subscribe":   s.selection(sub.request, selector),
+			"unsubscribe": s.selection(unsubscribe, selector),
 			"message":     push.name, "pushes": pushes, "items": items, "registrations": registrations,
 		})
 	}
 	return all
 }
 
-// selecting returns the matcher of a request whose only field is a selector.
-func selecting(request *message, selector string) map[string]any {
-	return map[string]any{request.layout.values()[0].name: selector}
+// selection returns the name, the matcher and the in-flight cases of a request whose only field is a selector.
+func (s *Spec) selection(request *message, selector string) map[string]any {
+	cases, _ := s.InFlight(request.name)
+	return map[string]any{
+		"message": request.name, "request": map[string]any{request.layout.values()[0].name: selector}, "in_flight": cases,
+	}
 }
 
 // registered returns a reply or push that belongs to a registration.

@@ -224,6 +224,7 @@ var actions = []action{
 		may("since", aName, "count from a mark on (default from the start)"),
 		may("at", aMoment, "read: reached the proxy; delivered (default): left it"),
 		may("save", aSave, "variables that are set from the fields of the nth frame"),
+		may("save_label", aName, "variable that is set to the correlation ID of the nth frame; 0 if it has none"),
 		control,
 	)},
 	{name: "count", target: toMap, doc: "Checks how many frames that the filter chooses have passed.", oneOf: []string{"link", "peer"}, params: where(
@@ -272,7 +273,8 @@ var actions = []action{
 		may("form", aForm, "form of the answer (default reply; refusal)"),
 		need("value", aMap, "its fields; the code of a refusal may be its name"),
 	)},
-	{name: "inject", target: toName, doc: "Delivers a record on the newest connection of a link that was never sent.", params: []param{
+	{name: "inject", target: toName, doc: "Delivers a record that was never sent on a connection of a link.", params: []param{
+		may("conn", aPositive, "number of the connection (default the one that was opened last)"),
 		need("dir", aDir, "where it goes"),
 		need("message", aMessage, "its message"),
 		may("form", aForm, "its form"),
@@ -370,6 +372,10 @@ var actions = []action{
 		need("var", aName, "variable that holds the value"),
 		need("steps", aSteps, "what is done"),
 	}},
+	{name: "routine", target: toName, doc: "Names steps for `run`, without doing them.", params: []param{
+		need("steps", aSteps, "what `run` does; they share all names and variables with the other steps"),
+	}},
+	{name: "run", target: toName, doc: "Does the steps of a routine."},
 	{name: "eventually", target: toMap, doc: "Does steps again and again until all of them pass.", params: []param{
 		need("steps", aSteps, "what is done; it must be harmless to do it twice"),
 	}},

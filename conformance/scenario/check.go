@@ -12,7 +12,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
-// Variables that every scenario has, besides those of oracle.ExampleNames. bound.NAME is a bound of the specification.
+// Variables that every scenario has, besides those of oracle.ExampleNames. bound.NAME is a bound of the specification,
+// and in_flight.NAME lists the cases of an operation (oracle.Spec.InFlight).
 const (
 	VarRealm     = "REALM"     // a realm that no other case uses
 	VarTransport = "TRANSPORT" // tcp, ws
@@ -22,9 +23,10 @@ const (
 	VarCA        = "CA"        // file with the certificate that signs those of links with TLS
 	VarOtherCA   = "OTHER_CA"  // file with a certificate that signs none of them
 	VarBound     = "bound"
+	VarInFlight  = "in_flight"
 )
 
-var builtin = append([]string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarBound}, oracle.ExampleNames()...)
+var builtin = append([]string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarBound, VarInFlight}, oracle.ExampleNames()...)
 
 // What a name represents.
 const (
@@ -38,6 +40,7 @@ const (
 	isRule       = "rule or fault"
 	isMark       = "mark"
 	isBackground = "background"
+	isRoutine    = "routine"
 	isVariable   = "variable"
 )
 
@@ -252,6 +255,9 @@ func (c *checker) variables(pos Pos, v any) {
 		if head == VarBound && c.catalog != nil && !has(c.catalog.Bounds, rest) {
 			c.add(pos, "UNKNOWN_BOUND", fmt.Sprintf("there is no bound %q", rest), "use a name of spec/bounds.yaml")
 		}
+		if head == VarInFlight && c.catalog != nil && !c.catalog.Messages[rest] {
+			c.add(pos, "UNKNOWN_MESSAGE", fmt.Sprintf("there is no operation %q", rest), "write domain.operation as in spec/domains")
+		}
 	}
 }
 
@@ -328,7 +334,7 @@ var subjects = map[string][]string{
 	"act": {isFake}, "open_gate": {isFake}, "followed": {isFake}, "inject": {isLink}, "shut": {isLink},
 	"broker_stats": {isBroker}, "broker_holds": {isBroker},
 	"expect": {isPeer, isFake}, "join": {isCall}, "pending": {isCall}, "cancel": {isCall},
-	"release": {isRule}, "lift": {isRule}, "end": {isBackground},
+	"release": {isRule}, "lift": {isRule}, "end": {isBackground}, "run": {isRoutine},
 	"cut": {isLink}, "reset": {isLink}, "blackhole": {isLink}, "freeze": {isLink}, "refuse": {isLink},
 	"ws_close": {isLink}, "mute_ping": {isLink}, "swap": {isLink},
 	"restart_broker": {isBroker}, "stop_broker": {isBroker}, "start_broker": {isBroker}, "pause_broker": {isBroker},
@@ -350,6 +356,10 @@ func (c *checker) makes(s *Step) {
 		c.name(isMark, s.Name)
 	case "background":
 		c.name(isBackground, s.Name)
+	case "routine":
+		c.name(isRoutine, s.Name)
+	case "await":
+		c.name(isVariable, s.Text("save_label"))
 	case "mint":
 		c.name(isVariable, s.Name)
 		c.name(isVariable, s.Text("parts"))

@@ -44,6 +44,8 @@ func TestMistakes(t *testing.T) {
 		{"unknown broker", "  - {restart_broker: b9}\n", `UNKNOWN_NAME: no broker "b9"`},
 		{"unknown fake", "  - {act: f9, actions: [{reset: true}]}\n", `UNKNOWN_NAME: no fake broker "f9"`},
 		{"unknown background", "  - {end: q}\n", `UNKNOWN_NAME: no background "q"`},
+		{"unknown routine", "  - {run: q}\n", `UNKNOWN_NAME: no routine "q"`},
+		{"cases of no operation", "  - check: {value: $in_flight.lease.notify, is: 1}\n", `UNKNOWN_MESSAGE: there is no operation "lease.notify"`},
 		{"unknown variable", "  - {do: lease.query, on: p1, args: {route: $Q}}\n", `9:37: UNKNOWN_VARIABLE: the variable "Q" is not set before`},
 		{"unknown bound", "  - check: {value: $bound.nothing_max, is: 1}\n", `UNKNOWN_BOUND: there is no bound "nothing_max"`},
 		{"unknown message", "  - await: {link: c1, message: lease.teleport}\n", `9:32: UNKNOWN_MESSAGE: there is no message "lease.teleport"`},

@@ -99,7 +99,7 @@ type Step struct {
 
 	params map[string]any
 	at     map[string]Pos
-	Steps  []Step // of repeat, each, eventually, background
+	Steps  []Step // of repeat, each, eventually, background, routine
 }
 
 // Has reports whether a parameter was given.

@@ -73,7 +73,7 @@ git add sdk-templates
 apply toolkit.patch spec
 "$programs/fitzgen" new domain counter
 scenarios=METHOD-CALLS,METHOD-ERRORS,METHOD-LONG-POLLS,METHOD-SUBSCRIPTIONS,METHOD-CAPABILITIES
-scenarios=$scenarios,METHOD-JOB-BATCHES,METHOD-JOB-COMMITS,METHOD-JOB-OUTBOX,COUNTER-SDK,COUNTER-BROKER
+scenarios=$scenarios,METHOD-JOB-BATCHES,METHOD-JOB-COMMITS,METHOD-JOB-OUTBOX,CLIENT-IN-FLIGHT,COUNTER-SDK,COUNTER-BROKER
 
 if [ "$form" = short ]; then
   "$programs/fitzgen" gen >/dev/null
