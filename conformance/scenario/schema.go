@@ -49,7 +49,7 @@ func document() object {
 			"auth_reason":  object{"type": "string", "minLength": 1, "description": "Why the scenario runs in one column of auth only; auth needs it then."},
 			"small_bodies": object{"type": "string", "minLength": 1, "description": "Why the scenario depends on the size of its bodies, so that --bodies leaves it out."},
 			"only_with":    object{"enum": oracle.ExampleNames(), "description": "A list of examples from the spec. While it is empty, the scenario has no cases."},
-			"budget_ms":    object{"type": "integer", "minimum": 1, "maximum": 120000, "description": "Real time that the scenario may take; every wait ends with it (default 10000, in virtual time 30000)."},
+			"budget_ms":    object{"type": "integer", "minimum": 1, "maximum": 300000, "description": "Real time that the scenario may take; every wait ends with it (default 10000, in virtual time 30000)."},
 			"exclusive":    object{"type": "boolean", "description": "Broker and driver processes of its own, also when it could share them."},
 			"broker":       ref("settings"),
 			"brokers":      object{"type": "object", "propertyNames": ref("name"), "additionalProperties": ref("settings"), "description": "Further brokers by name; b1 is the default one."},

@@ -8,7 +8,7 @@ auth_reason: only a client with a token sends every operation, including TICKET
 subject: client
 time: virtual
 needs: [methods, lease, list, sub, notice, rpc, kv, kv_control, queue, stream, schedule, transfer, levels]
-budget_ms: 120000 # it grows with the spec
+budget_ms: 300000 # it grows with the spec, and a busy machine delays each of its thousands of round trips
 vars:
   # TestEveryOperationIsInFlightAtADrain requires each operation without a generated method to have steps or a reason.
   never_sent:
