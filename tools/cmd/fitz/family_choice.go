@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -25,9 +26,9 @@ import (
 )
 
 // familyFlag is the flag of every command that acts on one family.
-type familyFlag struct {
-	Family uint32 `placeholder:"N" help:"Family (tenant) number. By default that of the admin token, or else of the JWT."`
-}
+type familyFlag struct{ Family uint32 }
+
+const familyHelp = "Family (tenant) number. By default that of the admin token, or else of the JWT."
 
 // withoutFamily are the commands, and groups of commands, that need no broker or concern all of it. The flag of
 // sessions is a filter, and that of token mint a claim.
@@ -36,16 +37,18 @@ var withoutFamily = []string{
 	"token check", "token inspect", "token mint", "version",
 }
 
-// addTo gives the flag to every other command.
+// addTo gives the flag to every other command. It is a copy of the filter of sessions, so it parses numbers alike.
 func (f *familyFlag) addTo(program *kong.Kong) error {
-	own, err := kong.New(f, kong.NoDefaultHelp())
-	if err != nil {
-		return err
-	}
-	for _, command := range program.Model.Leaves(false) {
+	commands := program.Model.Leaves(false)
+	sessions := commands[slices.IndexFunc(commands, func(n *kong.Node) bool { return n.Path() == "sessions" })]
+	flag := *sessions.Flags[slices.IndexFunc(sessions.Flags, func(f *kong.Flag) bool { return f.Name == "family" })]
+	value := *flag.Value
+	flag.Value, value.Flag = &value, &flag
+	value.Help, value.OrigHelp, value.Target = familyHelp, familyHelp, reflect.ValueOf(&f.Family).Elem()
+	for _, command := range commands {
 		covers := func(name string) bool { return strings.HasPrefix(command.Path()+" ", name+" ") }
 		if !slices.ContainsFunc(withoutFamily, covers) {
-			command.Flags = append(command.Flags, own.Model.Flags...)
+			command.Flags = append(command.Flags, &flag)
 		}
 	}
 	return nil
