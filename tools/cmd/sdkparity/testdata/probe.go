@@ -8,8 +8,15 @@ import (
 	"github.com/alecthomas/kong"
 )
 
+// probing is set while the program's parser is built, whose hooks may build parsers for parts of it.
+var probing bool
+
 // probeParser replaces kong.New: it prints the command line as lines of the surface "programs", and exits.
 func probeParser(grammar any, options ...kong.Option) (*kong.Kong, error) {
+	if probing {
+		return kong.New(grammar, options...)
+	}
+	probing = true
 	parser := kong.Must(grammar, options...)
 	probeCommand(parser.Model.Name, parser.Model.Name, parser.Model.Node)
 	os.Exit(0)
