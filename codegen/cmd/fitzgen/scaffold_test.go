@@ -36,14 +36,15 @@ func TestReleasedScaffoldsKeepWorking(t *testing.T) {
 	for _, release := range list {
 		t.Run(release.Version, func(t *testing.T) {
 			tree := treeWithScaffold(t, release.Version)
-			fitzgen(t, exitOK, "gen", "--spec", filepath.Join(tree, "spec/fitz.yaml"))
+			shell(t, root, `go build -o "$1/bin/" ./conformance/cmd/fitz-conformance`, tree)
+			t.Chdir(tree)
+			fitzgen(t, exitOK, "gen")
 			// The copy's packages are in no build cache, and compile faster without optimisation.
 			const quick = "-buildvcs=false -tags testclock -gcflags './...=-N -l' -ldflags '-s -w'"
 			if out := shell(t, tree, "go test -vet=off -v "+quick+" ./broker/counter"); !strings.Contains(out, "--- PASS") {
 				t.Errorf("no test has run:\n%s", out)
 			}
 			shell(t, tree, "go build "+quick+" -o bin/ ./broker/cmd/fitzd-test ./generated/go/fitz/cmd/fitz-driver")
-			shell(t, root, `go build -o "$1/bin/" ./conformance/cmd/fitz-conformance`, tree)
 			shell(t, tree, "bin/fitz-conformance run --scenario 'COUNTER-*' --transport tcp --auth anonymous --seed 1 "+
 				"--driver bin/fitz-driver --broker bin/fitzd-test --broker-virtual bin/fitzd-test")
 		})
