@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/testenv/jobworkers"
 )
 
 const (
@@ -27,6 +28,7 @@ type load struct {
 	ctx     context.Context
 	stop    context.CancelFunc
 	workers sync.WaitGroup
+	handled *jobworkers.Log
 
 	mu           sync.Mutex
 	newest       uint64            // the highest version of the register that any finished call has seen
@@ -39,9 +41,14 @@ type load struct {
 	grants       int
 }
 
-func (w *world) startLoad() *load {
+func (w *world) newLoad() *load {
 	l := &load{world: w, values: map[uint64]string{}}
 	l.ctx, l.stop = context.WithCancel(background)
+	return l
+}
+
+func (w *world) startLoad() *load {
+	l := w.newLoad()
 	w.put("register", "first")
 	_, err := w.connect("planner", w.running()...).Schedule().Define(background, "schedule://test/sim/minutes/run", "* * * * *", nil,
 		&fitz.DefineOptions{Queue: minuteQueue})
@@ -56,6 +63,7 @@ func (w *world) startLoad() *load {
 	l.startEvents()
 	l.run("archivist", w.running(), l.archive)
 	l.startOrders()
+	l.startWorkers()
 	return l
 }
 

@@ -34,7 +34,9 @@ var faults = []struct {
 		w.wipe(n)
 		w.start(n)
 	}},
-	{"freeze", func(w *world, n *node) { w.net.change(func() { n.host.frozen = true }) }},
+	{"freeze", (*world).freeze},
+	{"silence after a handler has started", (*world).silenceWorker},
+	{"reset after a handler has started", (*world).resetWorker},
 	{"isolation", (*world).isolate},
 	{"isolation with stalled timers", (*world).outrun},
 	{"isolation from everything", func(w *world, n *node) {
@@ -106,6 +108,9 @@ func runFaults(w *world) {
 			target = leader
 		}
 		if target.Node != nil {
+			if w.random.IntN(2) == 0 { // so that every kind of fault strikes long handlers
+				_, _ = target.worker.Catch(w.within(time.Second)) // an earlier fault may keep jobs from it
+			}
 			w.Logf("%s %s: %s", time.Now().Format("04:05.000"), target.name, fault.name)
 			fault.do(w, target)
 		}
@@ -130,6 +135,7 @@ func runFaults(w *world) {
 	w.expect("aging", "v")
 	l.auditEvents()
 	l.auditOrders()
+	l.auditWorkers()
 	voters.audit()
 	w.awaitEqualData()
 	l.auditFiles()

@@ -23,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/testenv/jobworkers"
 )
 
 var (
@@ -59,6 +60,8 @@ type node struct {
 	clock  *skewedClock
 	log    *logLines    // its warnings
 	wrong  atomic.Int64 // the time.Duration by which its wall clock is ahead, also after a restart
+
+	worker *jobworkers.Worker // that uses only this node; nil without startWorkers
 }
 
 // simulate runs a test in a world without nodes.
@@ -203,6 +206,8 @@ func (w *world) wipe(n *node) {
 	w.kill(n)
 	n.disk, w.wiped = newDisk(nil), n
 }
+
+func (w *world) freeze(n *node) { w.net.change(func() { n.host.frozen = true }) }
 
 // throttle limits each link between a node and another to so many bytes a second.
 func (w *world) throttle(n *node, rate int) { w.net.change(func() { w.net.rates[n.name] = rate }) }
@@ -357,14 +362,23 @@ func (w *world) connect(name string, nodes ...*node) *fitz.Client {
 }
 
 func (w *world) connectWithin(ctx context.Context, name string, nodes ...*node) (*fitz.Client, error) {
+	return connectBy(ctx, name, w.dialer(name), nodes...)
+}
+
+// dialer connects from a host with that name.
+func (w *world) dialer(name string) jobworkers.Dial {
+	h := &host{network: w.net, name: name}
+	return func(ctx context.Context, _, address string) (net.Conn, error) { return h.Dial(ctx, address) }
+}
+
+func connectBy(ctx context.Context, name string, dial jobworkers.Dial, nodes ...*node) (*fitz.Client, error) {
 	var urls []string
 	for _, n := range nodes {
 		urls = append(urls, "fitz://"+clientAddress(n.listed))
 	}
-	h := &host{network: w.net, name: name}
 	return fitz.Connect(ctx, strings.Join(urls, ","),
 		fitz.WithClock(trueClock{time.Now()}), fitz.WithOwnerID(name), fitz.WithLogger(slog.New(slog.DiscardHandler)),
-		fitz.WithDialer(func(ctx context.Context, _, address string) (net.Conn, error) { return h.Dial(ctx, address) }))
+		fitz.WithDialer(dial))
 }
 
 const keyspace = "kv://test/sim/data"

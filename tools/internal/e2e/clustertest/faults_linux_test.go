@@ -18,10 +18,11 @@ import (
 )
 
 var (
-	faultCount = flag.Int("faults", 5, "number of faults in TestRandomFaults")
+	faultCount = flag.Int("faults", 7, "number of faults in TestRandomFaults")
 	nodeCount  = flag.Int("nodes", 3, "number of nodes in TestRandomFaults: 3 or 5")
 	seed       = flag.Uint64("seed", 1, "seed of the faults and their victims; 0 picks one")
-	faultKinds = flag.String("kinds", "freeze,isolate,wipe,hung-disk,low-disk", "names of the faults to draw from, or all")
+	faultKinds = flag.String("kinds", "silent-leader,silent-follower,reset-worker,isolate,wipe,hung-disk,low-disk",
+		"names of the faults to draw from, or all")
 )
 
 const (
@@ -44,6 +45,8 @@ type fault struct {
 	slow      bool  // each write takes seconds
 	writes    int64 // the fewest for which it lasts
 	fiveNodes bool
+
+	onLeader, onFollower bool // the first victim always has that role
 }
 
 var faults = []fault{
@@ -55,6 +58,9 @@ var faults = []fault{
 	{name: "wipe", inject: (*trial).wipe},
 	{name: "wipe-and-kill", inject: (*trial).wipeAndKill, noQuorum: true},
 	{name: "freeze", inject: (*trial).freeze},
+	{name: "silent-leader", inject: (*trial).silenceWorker, onLeader: true},
+	{name: "silent-follower", inject: (*trial).silenceWorker, onFollower: true},
+	{name: "reset-worker", inject: (*trial).resetWorker},
 	{name: "hung-disk", inject: (*trial).hangDisk},
 	{name: "slow-fsync", inject: (*trial).slowFsync, slow: true},
 	{name: "slow-election", inject: (*trial).slowElection, slow: true},
@@ -118,10 +124,17 @@ func TestRandomFaults(t *testing.T) {
 	})
 	must(t, client.Close())
 	work := startWorkload(r.cluster)
+	work.startWorkers()
 	r.work = work
+	anyRole := 0 // faults so far that fit any victim; every sixth spares the leader
 	for i, f := range drawFaults(t, random) {
 		leader := work.whole()
-		victims, writes := r.drawVictims(random, leader, i), random.Int64N(writesMax)
+		spareLeader := f.onFollower
+		if !f.onLeader && !f.onFollower {
+			anyRole++
+			spareLeader = anyRole%6 == 0
+		}
+		victims, writes := r.drawVictims(random, leader, spareLeader), random.Int64N(writesMax)
 		work.awaitEveryClient(victims[0])
 		began := time.Now()
 		t.Logf("%s fault %d: %s of %s, while %s leads", began.Format("15:04:05.000"), i+1, f.name, victims[0].Name, leader.Name)
@@ -162,11 +175,11 @@ func drawFaults(t *testing.T, random *rand.Rand) (drawn []fault) {
 	return drawn[:*faultCount]
 }
 
-// drawVictims returns all nodes in random order. The leader is first, except in every sixth fault.
-func (r *trial) drawVictims(random *rand.Rand, leader *localcluster.Node, fault int) []*localcluster.Node {
+// drawVictims returns all nodes in random order. The leader is first, or second if it is to be spared.
+func (r *trial) drawVictims(random *rand.Rand, leader *localcluster.Node, spareLeader bool) []*localcluster.Node {
 	others := r.Others(leader)
 	random.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	if fault%6 == 5 {
+	if spareLeader {
 		return slices.Insert(others, 1, leader)
 	}
 	return slices.Insert(others, 0, leader)

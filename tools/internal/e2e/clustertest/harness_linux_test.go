@@ -126,10 +126,10 @@ func (c *cluster) checksum() string {
 }
 
 // connect returns a client, which is closed with the test.
-func (c *cluster) connect(url string) (client *fitz.Client) {
+func (c *cluster) connect(url string, options ...fitz.Option) (client *fitz.Client) {
 	c.t.Helper()
 	c.await(func() (err error) {
-		client, err = fitz.Connect(c.t.Context(), url)
+		client, err = fitz.Connect(c.t.Context(), url, options...)
 		return err
 	})
 	c.t.Cleanup(func() { _ = client.Close() })

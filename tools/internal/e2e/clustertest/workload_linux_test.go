@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/testenv/jobworkers"
 	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
@@ -25,9 +26,11 @@ type workload struct {
 	ledger   *ledger
 	register *register
 	leases   *leases
+	handled  *jobworkers.Log // nil without startWorkers
 
 	clients []*client
 	holders map[*localcluster.Node]*fitz.Client
+	workers map[*localcluster.Node]*jobworkers.Worker
 	written atomic.Int64 // acknowledged writes
 	paused  atomic.Bool
 	stopped atomic.Bool
@@ -178,6 +181,9 @@ func (w *workload) verify() {
 	w.awaitEveryClient(w.whole())
 	w.stop()
 	w.whole()
+	if w.handled != nil {
+		w.verifyWorkers()
+	}
 	w.checksum()
 	w.ledger.verify(w.cluster)
 	w.register.verify(w.t)
