@@ -17,7 +17,7 @@ func (d *delivery) releaseIfStale() {
 		return
 	}
 	c := d.session.engine
-	stale := &serviceOf[*QueueClient](c).stale
+	stale := serviceOf[*QueueClient](c).stale
 	stale.mu.Lock()
 	stale.waiting = append(stale.waiting, d)
 	stale.mu.Unlock()

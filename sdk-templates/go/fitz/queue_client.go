@@ -17,12 +17,13 @@ type QueueClient struct {
 	baseService
 	consumers *consumerSet
 	outboxes  *outboxSet
-	stale     staleMessages
+	stale     *staleMessages // a pointer, so that the struct stays comparable
 }
 
 func newQueueClient(base baseService) *QueueClient {
 	return &QueueClient{
 		baseService: base, consumers: newConsumerSet(base.engine), outboxes: &outboxSet{engine: base.engine},
+		stale: new(staleMessages),
 	}
 }
 
