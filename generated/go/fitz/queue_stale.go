@@ -4,8 +4,9 @@ package fitz
 
 import "sync"
 
-// staleMessages are received messages whose outcome has failed because their session has ended. The broker still holds
-// those with a group, a unique key or a concurrency limit, so the next session releases them.
+// staleMessages are received messages of an ended session that the program has finished with or never saw. The broker
+// still holds those with a group, a unique key or a concurrency limit, so the next session releases them
+//
 type staleMessages struct {
 	mu      sync.Mutex
 	waiting []*delivery
@@ -16,10 +17,14 @@ func (d *delivery) releaseIfStale() {
 	if !d.session.hasEnded() || d.givenUp.Swap(true) {
 		return
 	}
-	c := d.session.engine
+	releaseLater(d.session.engine, []*delivery{d})
+}
+
+// releaseLater releases the messages of an ended session in the live one, or else in the next.
+func releaseLater(c *engine, deliveries []*delivery) {
 	stale := serviceOf[*QueueClient](c).stale
 	stale.mu.Lock()
-	stale.waiting = append(stale.waiting, d)
+	stale.waiting = append(stale.waiting, deliveries...)
 	stale.mu.Unlock()
 	stale.release(c.live())
 }

@@ -107,6 +107,10 @@ func (s *session) readBodies(ctx context.Context, deliveries []*delivery) ([]*de
 
 // releaseMessages makes reserved messages ready again in the background, without using an attempt.
 func (s *session) releaseMessages(deliveries []*delivery) {
+	if s.hasEnded() {
+		releaseLater(s.engine, deliveries)
+		return
+	}
 	var outcomes []*outcome
 	for _, d := range deliveries {
 		outcomes = append(outcomes, &outcome{route: d.route, settlement: d.settlement(wire.QueueOutcomeRelease, "")})

@@ -452,3 +452,33 @@ func TestWaitEndsOnTimeAcrossSessions(t *testing.T) {
 		}
 	})
 }
+
+// the broker holds a group's job beyond its session, so a Receive that fails must release it in the next one.
+func TestJobThatReceiveNeverReturnedIsReleasedAfterAReset(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const route = "queue://r/a/steps"
+		broker := fitztest.Start(t)
+		other := broker.Holder().Queue()
+		if _, err := other.Send(t.Context(), route, make([]byte, 100_000), &fitz.SendOptions{Group: "g"}); err != nil {
+			t.Fatal(err)
+		}
+		jobs := broker.Connect().Queue()
+		broker.Network().Drop(fitztest.Filter{Direction: fitztest.ToBroker, Type: wire.TypeAttachmentRead})
+		ctx, cancel := context.WithCancel(t.Context())
+		failed := make(chan error)
+		go func() {
+			_, err := jobs.Receive(ctx, route, nil)
+			failed <- err
+		}()
+		synctest.Wait()
+		broker.Network().Cut()
+		synctest.Wait()
+		cancel()
+		if err := <-failed; err == nil {
+			t.Fatal("the body arrived")
+		}
+		if got, err := other.Receive(t.Context(), route, &fitz.ReceiveOptions{Wait: 10 * time.Second}); len(got) != 1 {
+			t.Errorf("the job is still reserved: %v", err)
+		}
+	})
+}
