@@ -63,11 +63,14 @@ func treeWithScaffold(t *testing.T, version string) string {
 	return tree
 }
 
+// userEnvironment is read before TestMain moves the home directory, so that go keeps its caches.
+var userEnvironment = os.Environ()
+
 // shell runs a script that must succeed, and returns its output.
 func shell(t *testing.T, dir, script string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", script, "sh"}, args...)...)
-	cmd.Dir = dir
+	cmd.Dir, cmd.Env = dir, userEnvironment
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", script, err, out)
