@@ -65,6 +65,20 @@ func TestFamilyWithoutRowsIsImportedAndThawed(t *testing.T) {
 }
 
 // ST-43
+func TestRestoreRejectsAnotherFamilyOfWhichTheBackupHasNothing(t *testing.T) {
+	t.Parallel()
+	s, _ := idleSource(t)
+	whole := s.ok(settings.AdminPathBackup, "", nil)
+	s.ok(freeze, "number=3", nil)
+	s.fails(importPath, "number=3&from=22", whole, "import.invalid", "no data of family 22")
+	s.fails(thaw, "number=3", nil, "family.empty", "repeat the import")
+	s.ok(importPath, "number=3&from=2", whole) // which has only a revocation
+	s.ok(drop, "number=3", nil)
+	s.ok(importPath, "number=3", whole) // its own state, which was empty
+	s.ok(thaw, "number=3", nil)
+}
+
+// ST-43
 func TestFamilyWithNothingOrOnlyAPolicyIsImported(t *testing.T) {
 	t.Parallel()
 	source, target := newSite(t), newSite(t)

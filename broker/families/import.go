@@ -93,6 +93,9 @@ func (m *Manager) fill(ctx context.Context, family uint32, r *backup.Reader, i I
 		return 0, badInput("%w", err)
 	case err != nil:
 		return 0, err
+	case r.Export == nil && i.From != family && imported.RowCount == 0 && len(imported.Revocations) == 0:
+		// A backup does not list its families, so a mistyped number would restore an empty one, which a thaw then serves.
+		return 0, badInput("the backup has no data of family %d; check --from", i.From)
 	}
 	if err := m.MergeRevocations(imported.Revocations); err != nil {
 		return 0, err
