@@ -185,8 +185,9 @@ type app struct {
 	yielded bool // standard output belongs to a command that is run, or to a backup
 
 	// family is the one that the command acts on, or 0 until it is known. See family_choice.go.
-	family uint32
-	admin  admin // for a command that uses a session
+	family  uint32
+	admin   admin // for a command that uses a session
+	removes bool  // the command destroys data through its session
 
 	security security
 	more     []fitz.Option // of this command's client

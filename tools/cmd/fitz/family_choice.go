@@ -154,7 +154,8 @@ func (k *asker) hasOneFamily(ctx context.Context) bool {
 	return err == nil && len(status.Tenants) == 1
 }
 
-var errSessionUnseen = errors.New("the admin interface does not show its session, as when --url and --admin name different brokers")
+var errSessionUnseen = errors.New("the admin interface does not show its session, as when --url and --admin name different brokers, " +
+	"or the admin token is for another family")
 
 // sessionFamily looks a client's session up. An admin token for one family sees no session of another.
 func (k *asker) sessionFamily(ctx context.Context, client *fitz.Client) (uint32, error) {
@@ -183,10 +184,11 @@ func (a *app) askBeside(ctx context.Context, f func(context.Context, *asker) err
 	return f(ctx, k)
 }
 
-// hasAdminToken reports whether there is an admin token, and an address to show it at.
 func (a *app) hasAdminToken() bool {
-	return a.admin.addressed(a) && (a.admin.TokenFile != "" || input.Clean(a.variable(settings.SettingAdminToken.Env)) != "")
+	return a.admin.TokenFile != "" || input.Clean(a.variable(settings.SettingAdminToken.Env)) != ""
 }
+
+const notCompared = "the session's family is not compared with the admin token's"
 
 // checkSession fails if a session is not in the family of --family, or else of the admin token. A session cannot
 // choose its family, so stopping is the only way to honour them.
@@ -205,6 +207,12 @@ func (a *app) checkSession(ctx context.Context, client *fitz.Client) error {
 	if !a.hasAdminToken() {
 		return nil
 	}
+	if !a.admin.addressed(a) { // as in a script that gives --admin to each admin command
+		if a.removes && a.identity() != "" {
+			a.note("%s: set %s", notCompared, fitz.EnvAdminURL)
+		}
+		return nil
+	}
 	var ofToken, actual uint32
 	err := a.askBeside(ctx, func(ctx context.Context, k *asker) (err error) {
 		if ofToken, err = k.tokenFamily(ctx); ofToken != 0 {
@@ -213,8 +221,12 @@ func (a *app) checkSession(ctx context.Context, client *fitz.Client) error {
 		return err
 	})
 	switch {
-	case err != nil && !errors.Is(err, errSessionUnseen): // clients must work while the admin interface does not
-		a.note("the session's family is not compared with the admin token's: %v", err)
+	case err != nil && !errors.Is(err, errSessionUnseen):
+		if a.removes && a.identity() != "" {
+			return fmt.Errorf("nothing was removed, because the admin token may be for another family than %s; "+
+				"unset the admin token to use only %[1]s: %w", a.identity(), err)
+		}
+		a.note("%s: %v", notCompared, err) // other clients must work while the admin interface does not
 	case actual != ofToken:
 		return a.disagreement(ofToken)
 	default:
@@ -234,8 +246,10 @@ func (a *app) lookUpSession(ctx context.Context, client *fitz.Client) (family ui
 	return family, err
 }
 
-// naming lets a task that destroys data through its session name the family.
-func (a *app) naming(t task) task {
+// removing marks a task that destroys data through its session. It then runs only after its family has been checked,
+// and can name that family.
+func (a *app) removing(t task) task {
+	a.removes = true
 	return func(ctx context.Context, client *fitz.Client) error {
 		if a.family == 0 && (a.identity() == "" || a.hasAdminToken() || a.admin.URL != "") {
 			a.family, _ = a.lookUpSession(ctx, client) // without the number, inFamily names the identity
@@ -250,6 +264,14 @@ func (a *app) inFamily() string {
 		return "in the family of " + a.identity()
 	}
 	return fmt.Sprint("in family ", a.family)
+}
+
+// removed is done for a removal. It names the family on standard error, because scripts expect no other output.
+func (a *app) removed(what string, object map[string]any) error {
+	if !a.json {
+		a.note("%s %s", what, a.inFamily())
+	}
+	return a.done(a.withFamily(object))
 }
 
 // withFamily adds the command's family to a JSON object, if its number is known.

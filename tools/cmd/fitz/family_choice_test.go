@@ -166,17 +166,46 @@ func TestEveryRemovalNamesItsFamily(t *testing.T) {
 	if asking < 6 {
 		t.Errorf("only %d commands ask", asking)
 	}
-	shell.ok("kv put kv://r/a/k a b", "")
-	var sent struct{ ID any }
-	shell.object("queue send queue://r/a/k b", &sent)
-	for _, line := range []string{
-		"kv del kv://r/a/k a", "schedule cancel schedule://r/a/k/o", "stream consumer rm queue://r/a/k",
-		fmt.Sprint("queue cancel queue://r/a/k ", sent.ID),
-	} {
+	for _, line := range quietRemovals(shell) {
 		if out := shell.ok(line+" --json", ""); !strings.Contains(out, `"family":2`) {
 			t.Errorf("%s: %s", line, out)
 		}
 	}
+	for _, line := range quietRemovals(shell) {
+		shell.steps(step{line: line, message: " in family 2\n"})
+	}
+}
+
+// quietRemovals returns the commands that remove data without a question or standard output, and gives them data.
+func quietRemovals(s *site) []string {
+	s.ok("kv put kv://r/a/k a b", "")
+	s.ok("stream consumer create queue://r/a/fed --from stream://r/a/k", "")
+	var sent struct{ ID any }
+	s.object("queue send queue://r/a/k b", &sent)
+	return []string{
+		"kv del kv://r/a/k a", "schedule cancel schedule://r/a/k/o", "stream consumer rm queue://r/a/fed",
+		fmt.Sprint("queue cancel queue://r/a/k ", sent.ID),
+	}
+}
+
+func TestRemovalStopsIfItsTokensCannotBeCompared(t *testing.T) {
+	t.Parallel()
+	s := newTenants(t)
+	two := s.shell("", s.jwt[2])
+	two.ok("stream append stream://r/a/k b", "")
+	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(failing.Close)
+	s.admin = failing.URL
+	mixed := s.shell(tokenOfOne, s.jwt[2])
+	for _, line := range append(quietRemovals(two), "stream delete stream://r/a/k --yes",
+		"stream retention stream://r/a/k --max-age 1s --yes", "queue purge queue://r/a/k @ --finished --yes") {
+		mixed.steps(step{line: line, code: exitUnavailable, message: "nothing was removed"})
+	}
+	mixed.steps(step{line: "kv get kv://r/a/k a", out: "b\n", message: "not compared"})
+	mixed.environ = mixed.environ[:2] // without the admin address
+	mixed.steps(step{line: "kv del kv://r/a/k a", message: "not compared with the admin token's: set " + fitz.EnvAdminURL})
 }
 
 func TestPurgeSparesTheOtherFamily(t *testing.T) {

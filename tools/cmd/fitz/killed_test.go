@@ -21,7 +21,10 @@ func TestValueOutlivesTheBroker(t *testing.T) {
 	m.ok("kv put kv://acme/config/web colour blue", "")
 	watch.next("kv://acme/config/web put colour blue")
 	m.kill()
-	m.steps(step{line: "kv get kv://acme/config/web colour", out: "blue\n"}, step{line: "kv del kv://acme/config/web colour"})
+	m.steps(
+		step{line: "kv get kv://acme/config/web colour", out: "blue\n"},
+		step{line: "kv del kv://acme/config/web colour", message: "in family 1"},
+	)
 	watch.next("kv://acme/config/web del colour")
 	watch.signal(os.Interrupt)
 	watch.end(exitOK)

@@ -213,11 +213,11 @@ func (c *kvDelCmd) Run(a *app) error {
 	if c.IfVersion != nil && *c.IfVersion == 0 {
 		return usage("--if-version: a key that exists has a version above 0")
 	}
-	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
 		if err := c.remove(ctx, client.KV(), key); err != nil {
 			return err
 		}
-		return a.done(a.withFamily(keyObject(c.Args.Route, key)))
+		return a.removed("deleted a key of "+c.Args.Route, keyObject(c.Args.Route, key))
 	}))
 }
 

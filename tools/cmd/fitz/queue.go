@@ -198,7 +198,7 @@ func (c *purgeCmd) Run(a *app) error {
 	}
 	if c.Finished {
 		a.admin = c.Admin
-		return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error {
+		return a.read(a.removing(func(ctx context.Context, client *fitz.Client) error {
 			return c.purgeRecords(ctx, a, client.Queue())
 		}))
 	}

@@ -209,7 +209,7 @@ func TestGetAndWaitFollowAJob(t *testing.T) {
 	}
 	s.steps(
 		step{line: "queue cancel queue://r/a/k 4", code: exitFailure, message: "queue.message_not_waiting"},
-		step{line: "queue cancel queue://r/a/k 4 --force"},
+		step{line: "queue cancel queue://r/a/k 4 --force", message: "in family 1"},
 	)
 	s.record("wait", "4", exitCancelled, "cancelled")
 	if err := s.hold().Reject(t.Context(), "no"); err != nil {

@@ -102,10 +102,10 @@ func (c *queueCancelCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
-	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Queue().Cancel(ctx, c.Route, c.ID, &fitz.QueueCancelOptions{Force: c.Force}); err != nil {
 			return err
 		}
-		return a.done(a.withFamily(messageObject(c.Route, c.ID)))
+		return a.removed(fmt.Sprintf("cancelled message %d of %s", c.ID, c.Route), messageObject(c.Route, c.ID))
 	}))
 }

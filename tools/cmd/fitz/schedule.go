@@ -122,11 +122,11 @@ func (c *cancelCmd) Run(a *app) error {
 	if err := checkRoute(&route.Schedule, c.Route); err != nil {
 		return err
 	}
-	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Schedule().Cancel(ctx, c.Route); err != nil {
 			return err
 		}
-		return a.done(a.withFamily(map[string]any{"route": c.Route}))
+		return a.removed("cancelled "+c.Route, map[string]any{"route": c.Route})
 	}))
 }
 

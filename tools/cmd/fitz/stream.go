@@ -349,7 +349,7 @@ func (c *streamDeleteCmd) Run(a *app) error {
 		return err
 	}
 	if !c.Confirm.Yes {
-		return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error {
+		return a.read(a.removing(func(ctx context.Context, client *fitz.Client) error {
 			info, err := client.Stream().Info(ctx, c.Route)
 			if err != nil {
 				return err
@@ -357,7 +357,7 @@ func (c *streamDeleteCmd) Run(a *app) error {
 			return a.showRemoval(false, info.Next-info.First, "record", c.Route)
 		}))
 	}
-	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
 		if err := client.Stream().Delete(ctx, c.Route, nil); err != nil {
 			return err
 		}

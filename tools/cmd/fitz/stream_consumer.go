@@ -9,7 +9,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // consumerCmds are the commands below "stream consumer".
@@ -200,14 +199,15 @@ func (c *consumerRmCmd) Run(a *app) error {
 	if err := c.Name.check(); err != nil {
 		return err
 	}
-	return a.change(a.naming(func(ctx context.Context, client *fitz.Client) error {
+	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
 		deleted, err := client.Stream().DeleteConsumer(ctx, c.Name.Queue, nil)
 		if err != nil {
 			return err
 		}
-		if !deleted && !a.json {
-			a.note("no consumer feeds %s", display.Text(c.Name.Queue))
+		what := "removed the consumer that feeds "
+		if !deleted {
+			what = "no consumer feeds "
 		}
-		return a.done(a.withFamily(map[string]any{"queue": c.Name.Queue, "deleted": deleted}))
+		return a.removed(what+c.Name.Queue, map[string]any{"queue": c.Name.Queue, "deleted": deleted})
 	}))
 }

@@ -71,9 +71,9 @@ func (c *retentionCmd) Run(a *app) error {
 	case o == fitz.StreamSetRetentionOptions{}:
 		return a.read(set)
 	case c.Confirm.Yes:
-		return a.change(a.naming(set))
+		return a.change(a.removing(set))
 	}
-	return a.read(a.naming(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Stream(), o) }))
+	return a.read(a.removing(func(ctx context.Context, client *fitz.Client) error { return c.preview(ctx, a, client.Stream(), o) }))
 }
 
 // preview prints what the limits would remove at once. Only the admin interface knows a stream's

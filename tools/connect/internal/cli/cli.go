@@ -17,6 +17,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/envnames"
 	"github.com/fitzwire/fitz/internal/input"
@@ -75,6 +76,20 @@ func (b broker) connect(ctx context.Context, options ...fitz.Option) (*fitz.Clie
 	}
 	address := input.URL(cmp.Or(b.URL, fitz.DefaultURL), func(_, _ string) string { return "fitz" })
 	return fitz.Connect(ctx, address, options...)
+}
+
+// inFamily names the family of a session. Only the admin interface, which this program does not use, knows the number
+// of one that is not anonymous.
+func (b broker) inFamily() string {
+	switch {
+	case b.TokenFile != "" || input.Clean(os.Getenv(fitz.EnvToken)) != "":
+		return "in the family of the JWT"
+	case strings.Contains(strings.ToLower(b.URL), "unix:"):
+		return "in the family of this user"
+	case b.ClientCert != "":
+		return "in the family of the client certificate"
+	}
+	return fmt.Sprint("in family ", settings.AnonymousFamily)
 }
 
 // app is what commands work with.

@@ -80,6 +80,7 @@ func (c *rmCmd) Run(a *app) error {
 	if err := client.KV().Delete(a.ctx, connectors.Definitions, c.Name, nil); err != nil {
 		return err
 	}
+	a.note("removed the definition of " + c.Name + " " + a.inFamily())
 	status, err := c.awaitDrain(a, client)
 	if err != nil {
 		return fmt.Errorf("the definition is removed, but its drain is not confirmed; repeat the command: %w", err)

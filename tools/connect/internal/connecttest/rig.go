@@ -149,6 +149,9 @@ func (r *Rig) CLI(args ...string) (output string, code int) {
 	return out.String(), code
 }
 
+// RemovalNote is what rm writes to standard error before its result.
+const RemovalNote = "fitz-connect: removed the definition of " + Name + " in family 1\n"
+
 // Apply applies a definition, to which it adds Name and Queue.
 func (r *Rig) Apply(definition string) {
 	r.t.Helper()

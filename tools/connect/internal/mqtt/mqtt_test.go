@@ -238,7 +238,7 @@ func TestSourceKeepsOrderTopicAndHeaders(t *testing.T) {
 	if !strings.HasPrefix(dead.LastError, "too large") || dead.Size != 200 || dead.Headers["fitz-connect-topic"] != "a/b" {
 		t.Errorf("%+v", dead)
 	}
-	if out, _ := rig.CLI("rm", connecttest.Name); out != "removed c: 99 moved, 1 dead, 0 retried\n" {
+	if out, _ := rig.CLI("rm", connecttest.Name); out != connecttest.RemovalNote+"removed c: 99 moved, 1 dead, 0 retried\n" {
 		t.Error(out)
 	}
 }
@@ -261,7 +261,7 @@ func TestSinkRejectsWhatWouldDisconnectIt(t *testing.T) {
 			if p := m.received()[0]; p.Topic != "a/b" || string(p.Payload) != "\xff" || p.Properties.User.Get("k") != "v" || p.Properties.ContentType != "t" {
 				t.Errorf("%v", p)
 			}
-			if out, _ := rig.CLI("rm", connecttest.Name); !strings.HasPrefix(out, "removed c: 1 moved, 6 dead, 0 retried") {
+			if out, _ := rig.CLI("rm", connecttest.Name); !strings.HasPrefix(out, connecttest.RemovalNote+"removed c: 1 moved, 6 dead, 0 retried") {
 				t.Error(out)
 			}
 		})

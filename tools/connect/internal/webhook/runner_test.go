@@ -87,7 +87,7 @@ func TestRemoveDrainsWithCounts(t *testing.T) {
 	removing.Wait()
 	moved := len(r.received())
 	want := "removed c: " + strconv.Itoa(moved) + " moved, 0 dead, 0 retried, " + strconv.Itoa(5-moved) + " left in " + connecttest.Queue + "\n"
-	if code != 0 || out != want || len(rig.Messages(connecttest.Queue)) != 5-moved {
+	if code != 0 || out != connecttest.RemovalNote+want || len(rig.Messages(connecttest.Queue)) != 5-moved {
 		t.Errorf("exit code %d: %swant %s", code, out, want)
 	}
 	expectOutput(t, rig, 0, `\ANAME .*\n\z`, "ls")
