@@ -122,6 +122,40 @@ func TestExclusiveJobThatAwaitsItsKeepEndsWithItsSession(t *testing.T) {
 	}
 }
 
+func TestOlderConsumersLongReservationEndsSoonAfterItsSession(t *testing.T) {
+	const hour = 3600
+	for name, c := range map[string]struct {
+		wanted  wire.Capabilities
+		settles bool
+		kept    bool
+		after   string
+	}{
+		"release 0.2.0": {settles: true, after: "a1#2"},
+		"release 0.3.0": {wanted: wire.CapJobControl | wire.CapWorkers, settles: true, after: "a1#2"},
+		"kept":          {wanted: wire.CapJobControl | wire.CapWorkers, settles: true, kept: true},
+		"no consumer":   {wanted: wire.CapJobControl | wire.CapWorkers},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := inMemory(t, nil)
+			s, other := w.session(), w.session()
+			s.Wanted = c.wanted
+			s.send(grouped("a1", "a2")...)
+			request := taking(1, 0)
+			request.Reservation, request.Settles = hour, c.settles
+			d := w.delivered(s.request(wire.TypeQueueTake, request), "a1").Deliveries[0]
+			if c.kept {
+				equal(t, s.beginKeep(d, hour).Result(nil), 0)
+			}
+			s.end()
+			w.Advance(29900 * time.Millisecond)
+			other.take(9, "")
+			w.Advance(100 * time.Millisecond)
+			other.take(9, c.after)
+			equal(t, w.Queue().Verify(), nil)
+		})
+	}
+}
+
 //
 func TestOnlyExclusiveJobsWaitAfterAFailover(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
@@ -74,6 +76,12 @@ func (f *family) abandon(m *message) {
 	}
 	f.detach(m)
 	m.session, m.blame = 0, b
+	if !m.kept && m.settles() {
+		// The consumer cancels this handler, if it has started one. An older SDK never reports its buffer, and
+		// may have asked for hours.
+		m.at = min(m.at, f.Clock.Now().Add(bounds.QueueResumeMs*time.Millisecond))
+		f.wheel.Moved(m)
+	}
 }
 
 // lose ends a reservation that its holder has not ended.
