@@ -3,8 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/signal"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -61,6 +64,9 @@ func (c *receiveCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
+	unread := make(chan os.Signal, 1) // so that a closed pipe is an error, after which the message is abandoned
+	signal.Notify(unread, syscall.SIGPIPE)
+	defer signal.Stop(unread)
 	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.receive(ctx, a, p, client) })
 }
 
@@ -78,12 +84,8 @@ func (c *receiveCmd) receive(ctx context.Context, a *app, p *printer, client *fi
 			return nil
 		}
 		m := messages[0]
-		if c.Target.given() {
-			if err := c.save(ctx, a, client, m); err != nil {
-				return err
-			}
-		}
-		if err := p.show(deliveryObject(m), "body", "", m.Body); err != nil {
+		if err := c.write(ctx, a, p, client, m); err != nil {
+			abandon(ctx, m)
 			return err
 		}
 		if err := complete(ctx, m); err != nil {
@@ -92,6 +94,24 @@ func (c *receiveCmd) receive(ctx context.Context, a *app, p *printer, client *fi
 		wait = 0
 	}
 	return nil
+}
+
+// write saves the attachment of a message if that is asked for, and prints the message.
+func (c *receiveCmd) write(ctx context.Context, a *app, p *printer, client *fitz.Client, m *fitz.QueueMessage) error {
+	if c.Target.given() {
+		if err := c.save(ctx, a, client, m); err != nil {
+			return err
+		}
+	}
+	return p.show(deliveryObject(m), "body", "", m.Body)
+}
+
+// abandon shortens the reservation of a message that was not written. One with a group, a unique key or a concurrency
+// limit outlasts the connection, and would hold up other jobs. A snooze would move other messages to the queue's end.
+func abandon(ctx context.Context, m *fitz.QueueMessage) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	_ = m.Extend(ctx, time.Second) // otherwise the reservation expires at its usual time
 }
 
 // save writes the attachment of a message, and keeps the message reserved meanwhile.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -193,4 +194,22 @@ func TestDeadLetters(t *testing.T) {
 	)
 	s.bury("queue://r/a/k", "f\ng\n")
 	s.steps(step{line: "queue dead retry queue://r/a/k @ --json", out: `{"count":2}` + "\n"}, step{line: "queue receive queue://r/a/k --count 0", out: "f\ng\n"})
+}
+
+func TestReceiveIntoAClosedPipeFreesTheGroup(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.steps(step{line: "queue send queue://r/a/k first --group g"}, step{line: "queue send queue://r/a/k second --group g"})
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	_ = r.Close()
+	cmd := exec.Command(os.Args[0], "queue", "receive", "queue://r/a/k", "--url", s.proxy.url())
+	cmd.Env, cmd.Stdout = fitzEnv(""), w
+	if err := cmd.Run(); err != nil {
+		t.Fatal(err)
+	}
+	s.steps(step{line: "queue receive queue://r/a/k --count 2 --wait 20s", out: "first\nsecond\n"})
 }
