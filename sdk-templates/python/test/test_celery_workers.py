@@ -149,6 +149,21 @@ def test_a_killed_workers_task_is_back_within_30_seconds(broker: dict[str, str])
 
 
 @pytest.mark.long
+def test_a_killed_workers_prefetched_task_keeps_its_last_attempt(broker: dict[str, str]) -> None:
+    with rig_on(f"fitz://{broker['tcp']}", broker_transport_options={"reservation": 6}) as rig:
+        rig.fitz.queue.configure(rig.route(), max_attempts=1)
+        victim = rig.worker("--concurrency=1", "--prefetch-multiplier=2")
+        rig.task("hold", "job").delay()
+        assert rig.event() == "job"
+        prefetched = rig.task("add", 1, 2).delay()
+        rig.worker(*ONE_SLOT, mingle=True)  # this takes over a second, after which both reservations are stored
+        assert rig.info().running == 2
+        kill(victim)
+        rig.open_gate("job")
+        assert prefetched.get(WAIT) == 3
+
+
+@pytest.mark.long
 def test_a_new_worker_learns_of_revoked_tasks_from_its_neighbour(broker: dict[str, str]) -> None:
     with rig_on(f"fitz://{broker['tcp']}") as rig:
         rig.worker("--pool=solo")

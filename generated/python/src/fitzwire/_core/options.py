@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from datetime import timedelta
 from math import inf
-from typing import Final, TypeAlias
+from typing import ClassVar, Final, TypeAlias
 from unicodedata import category
 
 from .._base.clock import Clock, Seconds
@@ -112,6 +112,9 @@ class Options:
     """Clock of everything that the client measures."""
     random: Callable[[], float] = random.random
     """Source of jitter: numbers that are uniform from 0 to 1, without 1."""
+
+    _declined: ClassVar[int] = 0
+    """Capabilities that an adapter does not ask for, because it cannot keep their promises."""
 
     def _check(self) -> None:
         """Raises `config.invalid` for a value that is out of its range."""

@@ -213,7 +213,8 @@ class Session:
     async def greet(self, transport: Transport) -> None:
         """Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and awaits the answer."""
         self._transport = transport
-        upper, lower = divmod(ASKED, 1 << HALF_BITS)
+        declined = self.engine.options._declined  # pyright: ignore[reportPrivateUsage]
+        upper, lower = divmod(ASKED & ~declined, 1 << HALF_BITS)
         hello = ClientHello(
             capabilities=lower,
             more_capabilities=upper or None,

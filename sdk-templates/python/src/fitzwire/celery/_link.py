@@ -17,6 +17,7 @@ from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMis
 
 import fitzwire
 
+from .._gen.session import Capability
 from ._attempt import ATTEMPT, Attempt, is_storing_outcome
 from ._runner import RUNNING, Runner, current_runner
 from ._settings import Endpoint
@@ -62,6 +63,15 @@ def is_token_rejected(error: BaseException | None) -> TypeGuard[fitzwire.AuthErr
     return isinstance(error, fitzwire.AuthError) and not is_transient(error)
 
 
+class Connect(fitzwire.connect):
+    """Opens a client whose stored reservations do not count as starts (Q-56).
+
+    A task is kept while it waits in Celery's prefetch buffer, so a killed worker would use up its last attempt.
+    """
+
+    _declined = int(Capability.JOB_STARTS)
+
+
 class Link:
     """One client, which reconnects on its own. Its coroutines run on the runner's loop."""
 
@@ -85,7 +95,7 @@ class Link:
         async with self._connecting:
             if self._client is None or self._client.status.state == "closed":
                 url, options = self._endpoint.url, dict(self._endpoint.options)
-                self._client = await fitzwire.connect(url, service_name="celery", **options)
+                self._client = await Connect(url, service_name="celery", **options)
                 REACHED.add(self._endpoint)
                 self.runner.spawn(self._follow_status(self._client))
             return self._client
