@@ -286,7 +286,9 @@ func (s *site) contents(family uint32) (lines []string) {
 	for _, queue := range []string{jobs, fed} {
 		for m, err := range c.Queue().Peek(ctx, queue, nil) {
 			s.must(err)
-			add(m.Body, queue, m.ID, m.State, m.Size)
+			// A new leader withholds groups for a while, and shows their ready jobs as delayed.
+			waits := m.State == fitz.QueueMessageStateReady || m.State == fitz.QueueMessageStateDelayed
+			add(m.Body, queue, m.ID, waits, m.Size)
 		}
 	}
 	for r, err := range c.Stream().Read("stream://acme/**", nil).All(ctx) {

@@ -33,7 +33,7 @@ parts:
   - {task: "docs", minutes: 1}
   - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "check:compat", minutes: 3, holds: [dotnet], ignores: [docs, ci]}
-  - {task: "check:compat:behaviour", minutes: 3, ignores: [docs, ci, go-tests, sdks]}
+  - {task: "check:compat:behaviour", minutes: 2, holds: [cores], ignores: [docs, ci, go-tests, sdks]}
   - {task: "test:slow", minutes: 2, holds: [cores]}
   - {task: "test:programs", minutes: 10, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}

@@ -187,7 +187,9 @@ func TestWireVectors(t *testing.T) {
 		if err := want.DecodeValue(v["V-03"][0][7:]); err != nil {
 			t.Fatal(err)
 		}
-		if len(hello) != len(v["V-03"][0])-4 || !bytes.Equal(hello[:3], v["V-03"][0][4:7]) || got.Version != want.Version || !got.Capabilities.Has(wire.CapLifecycle|wire.CapCorrelation) {
+		form := append(bytes.Clone(v["V-03"][0][4:]), 0, 0, 0, 0) // V-03 has no bit above 31, and so no more_capabilities
+		form[2] += 4
+		if len(hello) != len(form) || !bytes.Equal(hello[:3], form[:3]) || got.Version != want.Version || !got.Capabilities.Has(wire.CapLifecycle|wire.CapCorrelation) {
 			t.Errorf("hello %x does not have the form of V-03", hello)
 		}
 		c.Raw(c.Framed(v["V-09"][0][4:]))

@@ -2,10 +2,7 @@
 package testtool
 
 import (
-	"math/rand/v2"
-	"os"
 	"os/exec"
-	"strconv"
 	"testing"
 )
 
@@ -20,18 +17,4 @@ func Require(t testing.TB, name string) string {
 	}
 	t.Skipf("%s is not installed", name)
 	return ""
-}
-
-// Seed returns the seed of a random test: FITZ_TEST_SEED, which ./task test and CI set, or else a random one.
-func Seed(t testing.TB) uint64 {
-	t.Helper()
-	text := os.Getenv("FITZ_TEST_SEED")
-	if text == "" {
-		return rand.Uint64()
-	}
-	seed, err := strconv.ParseUint(text, 10, 64)
-	if err != nil {
-		t.Fatalf("FITZ_TEST_SEED: %v", err)
-	}
-	return seed
 }

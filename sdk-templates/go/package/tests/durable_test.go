@@ -1,10 +1,12 @@
 package tests
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -17,7 +19,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 const keyspace = "kv://r/a/k"
@@ -26,7 +27,11 @@ const keyspace = "kv://r/a/k"
 // every connection with it.
 func underCuts(t *testing.T, types []wire.MessageType, test func(*testing.T, *fitztest.Broker)) {
 	synctest.Test(t, func(t *testing.T) {
-		broker, seed := fitztest.Start(t), testtool.Seed(t)
+		broker := fitztest.Start(t)
+		seed, err := strconv.ParseUint(cmp.Or(os.Getenv("FITZ_TEST_SEED"), fmt.Sprint(rand.Uint64())), 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
 		t.Log("seed", seed)
 		random := rand.New(rand.NewPCG(seed, 0))
 		ctx, stop := context.WithCancel(t.Context())
