@@ -94,6 +94,7 @@ packages:
     reads: [docs/protocol/, docs/conformance/]
   - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
   - {below: [tools/cmd/fitz-up/], ignores: [docs, ci, go-tests]}
+  - {below: [deploy/], ignores: [ci, go-tests, sdks]}
   - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
   - {below: [conformance/], ignores: [docs, ci, sdks], reads: &suite [docs/protocol/, docs/conformance/, "*/conformance.md"]}
   - {below: [conformance/cmd/, conformance/coverage/], ignores: [docs, ci], reads: *suite}
@@ -101,11 +102,13 @@ packages:
 # What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
 # 5 MB, unless it is listed as large.
 objects:
-  megabytes: 1
-  large: []
+  megabytes: 1082
+  large: [broker/commit, broker/store/storetest] # each joins several domains
 
 # The unit tests that ./task test leaves to test:slow. Any other must cost less CPU time than compiling net/http.
 slow:
+  broker/cluster:
+    - TestSimulation
   broker/cmd/fitzd:
     - TestBrokerServesWhatTheSecretStoreHoldsAndReportsAnOutage
     - TestFitzdHasNoSymbolOfTheControlPort
@@ -126,6 +129,8 @@ slow:
     - TestPinnedBytesMatchTheHeap
   broker/schedule:
     - TestPowerCutsLoseAndDoubleNoJob
+  broker/store:
+    - TestPowerCutDuringMigration
   broker/transport/quic:
     - TestBlockedUDPIsOneClearErrorAndTheNextAddressIsTried
     - TestConnectionWithoutAStreamIsClosed
@@ -133,11 +138,14 @@ slow:
   codegen:
     - TestDocumentationIsLiteral
     - TestGenerateIsDeterministic
+    - TestGeneratedGoReadsWell
     - TestMethodsThatCannotBeGenerated
   codegen/internal/breaking:
     - TestBreakingChangesAreFound
     - TestEveryKeyIsComparedOrHarmless
     - TestVerdictAgreesWithCodecs
+  codegen/internal/wireshark:
+    - TestGoldenVectors
   conformance/oracle:
     - TestEveryFieldIsShown
     - TestEveryPresence
@@ -147,6 +155,8 @@ slow:
     - TestGoByteByByte
     - TestGoCut
     - TestGoPairs
+  deploy:
+    - TestAlertsFire
   internal/cron:
     - TestYearInTenZonesAgreesWithCronsim
   sdk-templates/go/package/tests:

@@ -92,6 +92,7 @@ func checkObjects(out io.Writer, limits budget.Objects, objects []object) (fault
 				"generic types, which an interface would hide", o.name, o.lines, o.megabytes))
 		}
 	}
+	faults = slices.Compact(slices.Sorted(slices.Values(faults))) // a package is compiled again for some tests
 	fmt.Fprintf(out, "note: objects have %.0f MB, and the budget %.0f\n", sum, limits.Megabytes)
 	if sum > limits.Megabytes*growth {
 		faults = append(faults, fmt.Sprintf("all packages and tests compile to %.0f MB, over 5%% more than the recorded %.0f",
