@@ -82,7 +82,7 @@ func (l *Language) packIn(ctx context.Context, root, work string, log io.Writer)
 		return err
 	}
 	folder := filepath.Join(root, l.Folder())
-	if _, err := l.install(ctx, folder, log); err != nil {
+	if err := l.InstallPackages(ctx, root, log); err != nil {
 		return err
 	}
 	fmt.Fprintf(log, "%s: packing the SDK\n", l.Name)
