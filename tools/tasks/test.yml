@@ -292,7 +292,7 @@ tasks:
       - task: check:adapters
 
   test:fuzz:
-    desc: Run every fuzz target for FUZZTIME, a duration or a number of inputs beyond the seeds (default 2000x), two at a time
+    desc: Run every fuzz target for FUZZTIME, a duration or a number of inputs beyond the seeds (default 2000x)
     vars:
       FUZZTIME: '{{.FUZZTIME | default "2000x"}}'
     cmds:

@@ -34,9 +34,10 @@ func main() {
 }
 
 var (
-	// listed matches what go test -list prints for a package: its targets, and then its name.
-	listed = regexp.MustCompile(`(?m)((?:^Fuzz\w*\n)+)ok\s+(\S+)`)
-	seeds  = regexp.MustCompile(`coverage: \d+/(\d+) completed`)
+	// listed matches what go test -list prints for a package: its targets among any output of TestMain, and then its name.
+	listed  = regexp.MustCompile(`(?ms)(^Fuzz\w*$.*?)^ok  \t(\S+)`)
+	targets = regexp.MustCompile(`(?m)^Fuzz\w*$`)
+	seeds   = regexp.MustCompile(`coverage: \d+/(\d+) completed`)
 	// atDeadline matches how Go 1.26 may report that the time is over. No input has failed then.
 	atDeadline = regexp.MustCompile(`--- FAIL: \w+ \([\d.]+s\)\n\s+context deadline exceeded\n\s*FAIL\n`)
 )
@@ -55,7 +56,7 @@ func (o options) run(root string) error {
 	}
 	var failures []error
 	for _, p := range packages {
-		for _, target := range strings.Fields(p[1]) {
+		for _, target := range targets.FindAllString(p[1], -1) {
 			out, err := beyondSeeds(o.fuzztime, func(fuzztime string) ([]byte, error) {
 				return test(p[2], "-run=^$", "-fuzz=^"+target+"$", "-fuzztime="+fuzztime, "-fuzzminimizetime=1x", fmt.Sprint("-parallel=", o.jobs))
 			})

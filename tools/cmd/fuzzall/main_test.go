@@ -35,7 +35,8 @@ func module(t *testing.T, body string) string {
 const good = "func FuzzGood(f *testing.F) { f.Fuzz(func(t *testing.T, b []byte) {}) }\n"
 
 func TestTargetsRun(t *testing.T) {
-	root := module(t, good+"func FuzzAlso(f *testing.F) { f.Fuzz(func(t *testing.T, n int) {}) }\n")
+	root := module(t, good+"func FuzzAlso(f *testing.F) { f.Fuzz(func(t *testing.T, n int) {}) }\n"+
+		"func TestMain(m *testing.M) { m.Run(); println(`output after the list`) }\n")
 	var out bytes.Buffer
 	if err := (options{fuzztime: "50x", jobs: 2, out: &out}).run(root); err != nil {
 		t.Fatal(err)
