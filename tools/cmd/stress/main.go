@@ -34,6 +34,10 @@ func stress(count int, args []string) error {
 		changed := []string{"run", "./tools/cmd/gotest", "-suite", "changed", "--", "-vet=off", "-timeout", "120m", "-count", strconv.Itoa(count)}
 		return run(append(changed, args...)...)
 	}
+	// x/tools' stress hides what a passing test prints. This run lists the skips, and fails if -run matches no test.
+	if err := run(append([]string{"run", "./tools/cmd/gotest", "--", "-vet=off", "-timeout", "120m", "-count", "1"}, args...)...); err != nil {
+		return err
+	}
 	program, err := filepath.Abs(".task/bin/stress")
 	if err != nil {
 		return err
@@ -41,7 +45,8 @@ func stress(count int, args []string) error {
 	if err := run("-C", "tools/deps", "build", "-o", program, "golang.org/x/tools/cmd/stress"); err != nil {
 		return err
 	}
-	if slices.Contains(args, "-race") {
+	if slices.Contains(args, "-race") { // in gotest's mode, so nothing is compiled twice
+		args = append([]string{"-tags=pebblegozstd"}, args...)
 		if err := os.Setenv("CGO_ENABLED", "1"); err != nil {
 			return err
 		}
