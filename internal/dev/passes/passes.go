@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +21,7 @@ import (
 
 // These variables direct the test tools, and are no inputs of a test.
 const (
-	// ReuseVariable is set for a Go suite that may reuse the passes of single packages.
+	// ReuseVariable makes a Go suite record the passes of single packages. If it is "true", the suite also reuses them.
 	ReuseVariable = "FITZ_TEST_REUSE"
 	// ReportVariable names a file that joins several runs into one: each continues the report that it finds there.
 	ReportVariable = "FITZ_TEST_REPORT"
@@ -65,10 +66,9 @@ func (s Store) Last(name string) time.Time {
 
 func lastKey(name string) string { return fmt.Sprintf("last-%x", sha256.Sum256([]byte(name))) }
 
-// Save records a pass, given its keys from before and after the run. It records nothing if the inputs changed
-// meanwhile, or if a test was skipped that CI does not allow to be.
-func (s Store) Save(name, before, after string, p Pass) error {
-	if before != after || slices.ContainsFunc(p.Skips, func(skip string) bool { return !skips.Allowed(skip) }) {
+// Save records a pass, unless it skipped a test that CI requires.
+func (s Store) Save(name, key string, p Pass) error {
+	if slices.ContainsFunc(p.Skips, func(skip string) bool { return !skips.Allowed(skip) }) {
 		return nil
 	}
 	text, err := json.Marshal(p)
@@ -78,7 +78,15 @@ func (s Store) Save(name, before, after string, p Pass) error {
 	if err := os.MkdirAll(s.Dir, 0o755); err != nil {
 		return err
 	}
-	return errors.Join(s.write(before, text), s.write(lastKey(name), text))
+	return errors.Join(s.write(key, text), s.write(lastKey(name), text))
+}
+
+// Forget removes a pass after a run with the same inputs has failed, so that the next run does not hide the failure.
+func (s Store) Forget(key string) error {
+	if err := os.Remove(filepath.Join(s.Dir, key)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 func (s Store) write(key string, text []byte) error {

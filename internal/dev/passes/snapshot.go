@@ -17,13 +17,16 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
-// Snapshot is the content of a source tree at one time. It has no path or time of a clone, so all clones agree.
+// Snapshot is the content of a source tree at one time. Its keys contain no path or time, so all clones agree.
 type Snapshot struct {
-	machine string
-	files   []file // sorted by name
+	root, machine string
+	files         []file // sorted by name
 }
 
-type file struct{ name, digest string }
+type file struct {
+	name, digest string
+	modified     int64 // in Unix nanoseconds
+}
 
 // Take reads every file below root that git does not ignore. The machine is what Machine returns.
 func Take(ctx context.Context, root, machine string) (Snapshot, error) {
@@ -32,24 +35,30 @@ func Take(ctx context.Context, root, machine string) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	slices.Sort(names)
-	s := Snapshot{machine: machine}
+	s := Snapshot{root: root, machine: machine}
 	for _, name := range slices.Compact(names) {
-		digest, err := digestOf(filepath.Join(root, name))
+		f, err := readFile(root, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // it was removed, which is not committed yet
 		} else if err != nil {
 			return Snapshot{}, err
 		}
-		s.files = append(s.files, file{name, digest})
+		s.files = append(s.files, f)
 	}
 	return s, nil
 }
 
-func digestOf(path string) (string, error) {
+func readFile(root, name string) (file, error) {
+	path := filepath.Join(root, name)
 	info, err := os.Lstat(path)
 	if err != nil {
-		return "", err
+		return file{}, err
 	}
+	digest, err := digestOf(path, info)
+	return file{name, digest, info.ModTime().UnixNano()}, err
+}
+
+func digestOf(path string, info fs.FileInfo) (string, error) {
 	if info.Mode()&fs.ModeSymlink != 0 {
 		target, err := os.Readlink(path)
 		return "link to " + target, err
@@ -69,6 +78,26 @@ func (s Snapshot) Key(command string, reads func(file string) bool) string {
 		}
 	}
 	return fmt.Sprintf("%x", sum.Sum(nil))
+}
+
+// CheckUnchanged returns an error if a selected file was added, removed or written since the snapshot. An edit that was
+// undone counts too, because a test may have seen it.
+func (s Snapshot) CheckUnchanged(ctx context.Context, reads func(file string) bool) error {
+	now, err := Take(ctx, s.root, s.machine)
+	if err != nil {
+		return err
+	}
+	seen := map[file]int{}
+	all := slices.Concat(s.files, now.files)
+	for _, f := range all {
+		seen[f]++
+	}
+	for _, f := range all {
+		if seen[f] == 1 && reads(f.name) {
+			return fmt.Errorf("%s changed during the run", f.name)
+		}
+	}
+	return nil
 }
 
 // goSettings are the settings that change what the go command builds or runs.

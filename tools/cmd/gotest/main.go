@@ -15,7 +15,8 @@
 //	unshortened  the packages that call testing.Short, without -short
 //	changed      the tests that the latest change added or edited
 //
-// With -reuse, a suite leaves out each package that has passed with the same inputs, and says so.
+// With -reuse, a suite leaves out each package that has passed with the same inputs, and says so. With -times it runs
+// them all.
 //
 // docs/development/testing-contract.md describes the tiers.
 package main
@@ -39,16 +40,17 @@ type command struct {
 	dir, suite, show string
 	times            string
 	list, reuse      bool
+	record           bool // records the passes of a suite's packages even without reuse
 	out              io.Writer
 }
 
 func main() {
-	c := command{out: os.Stdout}
+	c := command{out: os.Stdout, record: os.Getenv(passes.ReuseVariable) != ""}
 	flag.StringVar(&c.dir, "C", ".", "the module's directory")
 	flag.StringVar(&c.suite, "suite", "", "the tests to run, in place of packages after --")
 	flag.StringVar(&c.show, "show", "", "also print the lines of passing tests that contain this string")
 	flag.StringVar(&c.times, "times", "", "write the seconds of each test that passes to this `file`, for tools/cmd/budget")
-	flag.BoolVar(&c.reuse, "reuse", os.Getenv(passes.ReuseVariable) != "", "reuse and record the passes of a suite's packages")
+	flag.BoolVar(&c.reuse, "reuse", os.Getenv(passes.ReuseVariable) == "true", "reuse and record the passes of a suite's packages")
 	flag.BoolVar(&c.list, "list", false, "print the packages and run nothing")
 	flag.Parse()
 	if err := c.run(context.Background(), flag.Args()); err != nil {
@@ -80,7 +82,7 @@ func (c command) run(ctx context.Context, args []string) error {
 		fmt.Fprintf(c.out, "no %s tests in %s\n", c.suite, c.dir)
 	}
 	var earlier *reuse
-	if c.reuse && c.suite != "" {
+	if (c.reuse || c.record) && c.suite != "" {
 		if earlier, err = newReuse(ctx, plan.packages); err != nil {
 			return err
 		}
@@ -91,7 +93,10 @@ func (c command) run(ctx context.Context, args []string) error {
 		call.flags = slices.Concat(call.flags, flags)
 		p := printer{command: c, call: call, times: times}
 		if earlier != nil {
-			p.packages = earlier.without(c.out, call)
+			if c.reuse && c.times == "" { // a reused package has no times
+				p.packages = earlier.without(c.out, call)
+			}
+			p.forget = func(pkg string) { earlier.forget(c.out, call, pkg) }
 			p.passed = func(pkg string, skipped []string) { earlier.record(ctx, c.out, call, pkg, skipped) }
 		}
 		if c.list {

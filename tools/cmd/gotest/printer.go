@@ -36,6 +36,7 @@ type printer struct {
 
 	skipped map[string][]string                // by package
 	passed  func(pkg string, skipped []string) // called for each package that passes; may be nil
+	forget  func(pkg string)                   // called for each failure in a package; may be nil
 	resumed map[string]time.Time               // when each test last started or continued
 	times   budget.Times
 }
@@ -95,6 +96,9 @@ func (p *printer) handle(e event) {
 			fmt.Fprintln(p.out, skips.Prefix+skip)
 		}
 	case "fail":
+		if p.forget != nil {
+			p.forget(e.Package)
+		}
 		fmt.Fprint(p.out, p.take(e))
 		// A package fails without a failed test if it does not build, times out or leaks a goroutine.
 		if !strings.Contains(e.Test, "/") && (e.Test != "" || !slices.Contains(p.failed, e.Package)) {

@@ -20,10 +20,9 @@ import (
 
 // reuse finds and records the passes of single packages of the module in the working directory.
 type reuse struct {
-	store   passes.Store
-	machine string
-	before  passes.Snapshot
-	reads   map[string]func(file string) bool // by package
+	store  passes.Store
+	before passes.Snapshot
+	reads  map[string]func(file string) bool // by package
 
 	asked, reused int // packages
 }
@@ -37,10 +36,11 @@ func newReuse(ctx context.Context, packages []*testPackage) (*reuse, error) {
 	if r.store, err = passes.Open(); err != nil {
 		return nil, err
 	}
-	if r.machine, err = passes.Machine(ctx, b); err != nil {
+	machine, err := passes.Machine(ctx, b)
+	if err != nil {
 		return nil, err
 	}
-	if r.before, err = passes.Take(ctx, ".", r.machine); err != nil {
+	if r.before, err = passes.Take(ctx, ".", machine); err != nil {
 		return nil, err
 	}
 	graph, err := loadGraph(ctx)
@@ -117,14 +117,16 @@ func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) fun
 	}
 }
 
-// name identifies what a call runs of one package.
-func name(c call, pkg string) string { return fmt.Sprintf("%s %q %q", pkg, c.flags, c.tests[pkg]) }
+// key identifies what a call runs of one package, with its inputs.
+func (r *reuse) key(c call, pkg string) string {
+	return r.before.Key(fmt.Sprintf("%s %q %q", pkg, c.flags, c.tests[pkg]), r.reads[pkg])
+}
 
 // without returns the call's packages that have no pass, and prints the others with their skips.
 func (r *reuse) without(out io.Writer, c call) (left []string) {
 	for _, pkg := range c.packages {
 		r.asked++
-		pass, found := r.store.Find(r.before.Key(name(c, pkg), r.reads[pkg]))
+		pass, found := r.store.Find(r.key(c, pkg))
 		if !found {
 			left = append(left, pkg)
 			continue
@@ -140,12 +142,18 @@ func (r *reuse) without(out io.Writer, c call) (left []string) {
 
 // record saves a package's pass at once, so that it lasts even if the run is stopped later.
 func (r *reuse) record(ctx context.Context, out io.Writer, c call, pkg string, skipped []string) {
-	after, err := passes.Take(ctx, ".", r.machine)
+	err := r.before.CheckUnchanged(ctx, r.reads[pkg])
 	if err == nil {
-		what, reads := name(c, pkg), r.reads[pkg]
-		err = r.store.Save(pkg, r.before.Key(what, reads), after.Key(what, reads), passes.Pass{At: time.Now(), Skips: skipped})
+		err = r.store.Save(pkg, r.key(c, pkg), passes.Pass{At: time.Now(), Skips: skipped})
 	}
 	if err != nil {
-		fmt.Fprintf(out, "note: the pass of %s was not recorded: %v\n", pkg, err)
+		fmt.Fprintf(out, "the pass of %s was not recorded: %v\n", pkg, err)
+	}
+}
+
+// forget removes the earlier pass of a package that has failed with the same inputs.
+func (r *reuse) forget(out io.Writer, c call, pkg string) {
+	if err := r.store.Forget(r.key(c, pkg)); err != nil {
+		fmt.Fprintf(out, "note: the earlier pass of %s remains: %v\n", pkg, err)
 	}
 }

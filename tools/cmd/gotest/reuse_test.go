@@ -1,9 +1,11 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -97,6 +99,33 @@ func TestOnlyPackagesThatPassedWholeAreReused(t *testing.T) {
 	for _, want := range []string{"m/passes\t(reused)", "left out: m/passes TestLong: see test:full", "reused the passes of 1 of 3"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+}
+
+func TestPassIsNotReusedForTimesOrAfterAFailure(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the go command many times")
+	}
+	enterCachedModule(t, map[string]string{
+		budget.File:   "slow: {}",
+		"a/x_test.go": header + "import \"os\"\nfunc TestA(t *testing.T) { if os.Getenv(`UNLUCKY`) != `` { t.Fail() } }",
+	})
+	run := func(c command) error {
+		c.dir, c.suite, c.out = ".", "unit", t.Output()
+		return c.run(t.Context(), []string{"-vet=off"})
+	}
+	file := filepath.Join(t.TempDir(), "times.json")
+	if err := errors.Join(run(command{reuse: true}), run(command{reuse: true, times: file})); err != nil {
+		t.Fatal(err)
+	}
+	if times, err := budget.LoadTimes(file); err != nil || len(times) != 1 {
+		t.Errorf("the times are %v, %v", times, err)
+	}
+	t.Setenv("UNLUCKY", "1")
+	for _, c := range []command{{record: true}, {reuse: true}} {
+		if run(c) == nil {
+			t.Errorf("%+v passed", c)
 		}
 	}
 }

@@ -36,6 +36,10 @@ func (r *runner) planCI(ctx context.Context, reuse bool, limit time.Duration) ([
 		fmt.Fprintf(r.out, "this is release %s, so every part runs, however long that takes\n", version)
 		reuse, limit = false, 0
 	}
+	if reuse && slices.ContainsFunc(passes.SeedVariables, func(name string) bool { return os.Getenv(name) != "" }) {
+		fmt.Fprintln(r.out, "a seed is set, so every part runs")
+		reuse = false
+	}
 	r.slots = ciSlots
 	if limit != 0 {
 		r.deadline, r.expired = r.now().Add(limit), time.After(limit)
@@ -55,20 +59,21 @@ func (r *runner) planCI(ctx context.Context, reuse bool, limit time.Duration) ([
 	var parts []part
 	for _, declared := range b.Parts {
 		key := before.Key(declared.Task, declared.Has)
-		p := part{Part: declared, environ: seeds(key)}
-		if reuse && !p.Always {
-			p.environ = append(p.environ, passes.ReuseVariable+"=1")
-			if pass, found := store.Find(key); found {
+		// Go's test cache does not see the programs that a test builds, so its hit must never be recorded as a pass.
+		p := part{Part: declared, environ: append(seeds(key), "GOFLAGS="+os.Getenv("GOFLAGS")+" -count=1")}
+		if !p.Always {
+			p.environ = append(p.environ, fmt.Sprint(passes.ReuseVariable, "=", reuse))
+			if pass, found := store.Find(key); found && reuse {
 				p.reused = &pass
 			}
 		}
 		p.record = func(pass passes.Pass) error {
-			after, err := passes.Take(ctx, ".", machine)
-			if err != nil {
+			if err := before.CheckUnchanged(ctx, declared.Has); err != nil {
 				return err
 			}
-			return store.Save(declared.Task, key, after.Key(declared.Task, declared.Has), pass)
+			return store.Save(declared.Task, key, pass)
 		}
+		p.forget = func() error { return store.Forget(key) }
 		parts = append(parts, p)
 	}
 	changed, _, err := change.Since(ctx, ".", change.Auto)

@@ -50,6 +50,7 @@ func newMachine(t *testing.T) (install func(name, text string)) {
 		t.Setenv(name, "")
 	}
 	t.Setenv(addressVariable, "unused")
+	t.Setenv("GOFLAGS", "-trimpath")
 	t.Setenv(passes.StoreVariable, t.TempDir())
 	programs := t.TempDir()
 	t.Setenv("PATH", programs+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -116,7 +117,8 @@ func TestEditOfEachKindOfInputRunsThePartAgain(t *testing.T) {
 		{"a toolchain's version", "passed", func() { install("some-compiler", "1.1") }},
 		{"a new program", "passed", func() { install("some-server", "1") }},
 		{"a program's upgrade", "passed", func() { install("some-server", "1.1") }},
-		{"nothing, after all that", "reused", func() {}},
+		{"the user's seed", "passed", func() { t.Setenv("RAPID_SEED", "7") }},
+		{"nothing, after all that", "reused", func() { t.Setenv("RAPID_SEED", "") }},
 		{"the command", "passed", func() {
 			text, err := os.ReadFile(budget.File)
 			must(t, err)
@@ -142,6 +144,26 @@ func TestOnlyACleanPassLeavesARecord(t *testing.T) {
 	}
 }
 
+func TestEditThatIsUndoneDuringTheRunLeavesNoRecord(t *testing.T) {
+	newMachine(t)
+	enterClone(t, "[{task: edits same}]")
+	write(t, "code", "same")
+	must(t, os.Chtimes("code", time.Time{}, time.Unix(1, 0)))
+	if first := runCI(t.Context(), t, true); !strings.Contains(first, "not recorded: code changed during the run") {
+		t.Errorf("the edit is not named:\n%s", first)
+	}
+	expect(t, "the second run", runCI(t.Context(), t, true), "passed edits")
+}
+
+func TestFailureRemovesTheEarlierPass(t *testing.T) {
+	newMachine(t)
+	enterClone(t, "[{task: flaky}]")
+	expect(t, "the first run", runCI(t.Context(), t, true), "passed flaky")
+	t.Setenv("UNLUCKY", "1")
+	expect(t, "the run without reuse", runCI(t.Context(), t, false), "FAILED flaky")
+	expect(t, "the run after it", runCI(t.Context(), t, true), "FAILED flaky")
+}
+
 func TestKilledPartLeavesNoRecord(t *testing.T) {
 	newMachine(t)
 	enterClone(t, "[{task: waits}]")
@@ -160,14 +182,14 @@ func TestReleaseReusesNothing(t *testing.T) {
 	newMachine(t)
 	enterClone(t, "[{task: environment, ignores: [docs]}]")
 	first := runCI(t.Context(), t, true)
-	seed := regexp.MustCompile(` (\d+) reuse=1\n`).FindStringSubmatch(first)
+	seed := regexp.MustCompile(` -count=1 (\d+) reuse=true\n`).FindStringSubmatch(first)
 	if seed == nil {
-		t.Fatalf("no seed, or Go's suites may not reuse:\n%s", first)
+		t.Fatalf("Go's test cache is on, there is no seed, or Go's suites may not reuse:\n%s", first)
 	}
 	asked := runCI(t.Context(), t, false)
 	write(t, "spec/fitz.yaml", "version: 0.1.0")
 	for _, printed := range []string{asked, runCI(t.Context(), t, true)} {
-		if !strings.Contains(printed, " "+seed[1]+" reuse=\n") {
+		if !strings.Contains(printed, " "+seed[1]+" reuse=false\n") {
 			t.Errorf("the part did not run whole, with the seed of its inputs:\n%s", printed)
 		}
 	}

@@ -35,8 +35,12 @@ func TestMain(m *testing.M) {
 		if err := os.WriteFile("code", []byte(os.Args[2]), 0o644); err != nil {
 			os.Exit(1)
 		}
+	case "flaky":
+		if os.Getenv("UNLUCKY") != "" {
+			os.Exit(1)
+		}
 	case "environment":
-		fmt.Println("note:", os.Getenv("FITZ_TEST_SEED"), "reuse="+os.Getenv("FITZ_TEST_REUSE"))
+		fmt.Println("note:", os.Getenv("GOFLAGS"), os.Getenv("FITZ_TEST_SEED"), "reuse="+os.Getenv("FITZ_TEST_REUSE"))
 	case "waits":
 		if slices.Contains(os.Args, "failed") {
 			fmt.Println("repeat: go test ./y")

@@ -26,6 +26,7 @@ type part struct {
 	environ []string                // added to its environment
 	reused  *passes.Pass            // an earlier pass that stands for this run, or nil
 	record  func(passes.Pass) error // called after it has passed; may be nil
+	forget  func() error            // called after it has failed; may be nil
 }
 
 // runner runs tasks. Times are injected for its tests.
@@ -144,6 +145,11 @@ func (r *runner) finish(p *process) result {
 		outcome.Failure = p.err.Error()
 	}
 	if outcome.Failure != "" {
+		if p.forget != nil {
+			if err := p.forget(); err != nil {
+				notes = append(notes, "its earlier pass remains: "+err.Error())
+			}
+		}
 		r.line("FAILED", p.Task, p.began, strings.Join(notes, "; "))
 		return outcome
 	}
