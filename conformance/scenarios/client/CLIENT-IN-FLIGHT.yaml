@@ -52,6 +52,7 @@ steps:
   - routine: begin_drain
     steps:
       - {start: client.drain, on: $c, call: "drain_$c"}
+      - settle: all # or the answer could arrive before the drain has begun
   - routine: end_drain
     steps:
       - join: "drain_$c"
