@@ -13,7 +13,7 @@ groups:
   sdks: [sdk-templates/typescript/, sdk-templates/python/, sdk-templates/rust/, sdk-templates/dotnet/,
     generated/typescript/, generated/python/, generated/rust/, generated/dotnet/]
 
-# Inputs of every part, besides the toolchains' versions: variables whose names start like these, and programs.
+# Inputs of every part, besides the toolchains' versions: variables (or prefixes that end with _) and programs.
 variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
 programs: [age, cc, chromium, fish, git, groff, ip, luacheck, mandoc, micromamba, mosquitto, nft, openssl, promtool,
   redis-server, shellcheck, systemd-analyze, tshark, zsh]

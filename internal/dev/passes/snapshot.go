@@ -123,7 +123,9 @@ func Machine(ctx context.Context, b *budget.Budget) (string, error) {
 	}
 	for _, entry := range slices.Sorted(slices.Values(os.Environ())) {
 		name, _, _ := strings.Cut(entry, "=")
-		isListed := func(start string) bool { return strings.HasPrefix(name, start) }
+		isListed := func(listed string) bool {
+			return name == listed || strings.HasSuffix(listed, "_") && strings.HasPrefix(name, listed)
+		}
 		if slices.ContainsFunc(b.Variables, isListed) && !slices.Contains(ownVariables, name) {
 			lines = append(lines, entry)
 		}

@@ -36,7 +36,7 @@ func write(t *testing.T, name, text string) {
 func enterClone(t *testing.T, parts string) {
 	t.Chdir(t.TempDir())
 	must(t, exec.Command("git", "init").Run())
-	write(t, budget.File, "groups: {docs: [docs/, '*.yaml']}\nvariables: [SOME_]\nprograms: [some-server]\nparts: "+parts)
+	write(t, budget.File, "groups: {docs: [docs/, '*.yaml']}\nvariables: [SOME_, ONE]\nprograms: [some-server]\nparts: "+parts)
 	write(t, "spec/fitz.yaml", "version: 0.2.0")
 	write(t, releases.File, "0.1.0 commit digest")
 	write(t, ".gitignore", "built")
@@ -103,7 +103,7 @@ func TestEditOfEachKindOfInputRunsThePartAgain(t *testing.T) {
 		{"another clone", "reused", func() { enterClone(t, parts) }},
 		{"an irrelevant file", "reused", func() { write(t, "docs/page.md", "a") }},
 		{"a file that git ignores", "reused", func() { write(t, "built", "a") }},
-		{"another variable", "reused", func() { t.Setenv("OTHER", "a") }},
+		{"another variable", "reused", func() { t.Setenv("ONE_MORE", "a") }},
 		{"a file's content", "passed", func() { write(t, "code", "a") }},
 		{"a file's mode", "passed", func() { must(t, os.Chmod("code", 0o755)) }},
 		{"a new file", "passed", func() { write(t, "new/file", "") }},
@@ -112,6 +112,7 @@ func TestEditOfEachKindOfInputRunsThePartAgain(t *testing.T) {
 		{"a link", "passed", func() { must(t, os.Symlink("code", "link")) }},
 		{"an exception from the irrelevant files", "passed", func() { write(t, "docs/read.md", "") }},
 		{"a variable", "passed", func() { t.Setenv("SOME_SIZE", "1") }},
+		{"a variable with its whole name listed", "passed", func() { t.Setenv("ONE", "1") }},
 		{"Go's flags", "passed", func() { t.Setenv("GOFLAGS", "-tags=other") }},
 		{"a new toolchain", "passed", func() { install("some-compiler", "1.0") }},
 		{"a toolchain's version", "passed", func() { install("some-compiler", "1.1") }},
