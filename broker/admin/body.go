@@ -3,6 +3,7 @@ package admin
 import (
 	"io"
 	"net/http"
+	"sync"
 	"time"
 )
 
@@ -17,7 +18,9 @@ const (
 type steadyBody struct {
 	io.ReadCloser
 	control *http.ResponseController
-	err     error // of the last read
+
+	mu  sync.Mutex // a proxy may still read after it has answered
+	err error      // of the last read
 }
 
 // newSteadyBody also lets the answer precede the end of the body. A writer without deadlines, or of HTTP/2, needs neither.
@@ -28,6 +31,8 @@ func newSteadyBody(w http.ResponseWriter, r *http.Request) *steadyBody {
 }
 
 func (b *steadyBody) Read(p []byte) (n int, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if b.err != nil { // a later deadline would cancel the request, whose connection the server now watches
 		return 0, b.err
 	}
@@ -36,12 +41,18 @@ func (b *steadyBody) Read(p []byte) (n int, err error) {
 	return n, b.err
 }
 
+// Close leaves the body open for discardRest. The server closes it.
+func (b *steadyBody) Close() error { return nil }
+
 // discardRest follows the answer. Closing a connection with unread bytes resets it, which could take the answer with it.
 func (b *steadyBody) discardRest() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if b.err != nil {
 		return
 	}
 	_ = b.control.Flush()
 	_ = b.control.SetReadDeadline(time.Now().Add(discardWindow))
 	_, _ = io.Copy(io.Discard, b.ReadCloser) // it ends when the client has read the answer, and closes
+	b.err = http.ErrBodyReadAfterClose
 }

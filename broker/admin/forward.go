@@ -62,10 +62,13 @@ func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Con
 		case admitted == nil:
 		case !known && holderOf(admitted) != Root && holderOf(admitted) != (Holder{}):
 			own.ServeHTTP(w, r) // a newer leader may have this path, but this node cannot tell which role it needs
+		case r.URL.Path == settings.AdminPathFamilyImport:
+			body := newSteadyBody(w, admitted)
+			admitted.Body = body
+			proxy.ServeHTTP(steadyResponse{w, windowOf(r)}, admitted)
+			_ = body.control.Flush() // discardRest may have to wait for the proxy's last read
+			body.discardRest()
 		default:
-			if r.URL.Path == settings.AdminPathFamilyImport {
-				admitted.Body = newSteadyBody(w, admitted)
-			}
 			proxy.ServeHTTP(steadyResponse{w, windowOf(r)}, admitted)
 		}
 	})

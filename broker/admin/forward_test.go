@@ -1,8 +1,11 @@
 package admin_test
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -50,5 +53,37 @@ func TestNodeForwardsOnlyWhatItWouldServe(t *testing.T) {
 		if c.got != c.want {
 			t.Errorf("%s: status %d, want %d", name, c.got, c.want)
 		}
+	}
+}
+
+// Closing a connection with unread bytes resets it, so a client that still sends would see a broken pipe.
+func TestNodeLetsAClientSendAfterAnEarlyAnswerToItsImport(t *testing.T) {
+	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		control := http.NewResponseController(w)
+		_ = control.EnableFullDuplex()
+		w.Header().Set("Content-Length", "0")
+		w.WriteHeader(http.StatusBadRequest)
+		_ = control.Flush()
+		_, _ = io.Copy(io.Discard, r.Body)
+	}))
+	defer leader.Close()
+	dial := func(context.Context) (net.Conn, error) { return net.Dial("tcp", leader.Listener.Addr().String()) }
+	options := admin.Options{Log: slog.New(slog.DiscardHandler), AnyHost: true, Token: func() string { return "secret" }}
+	node := httptest.NewServer(admin.Forwarding(options, nil, dial))
+	defer node.Close()
+	client, err := net.Dial("tcp", node.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	rest := make([]byte, 16<<20) // more than the sockets hold
+	fmt.Fprintf(client, "POST %s HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer secret\r\nContent-Length: %d\r\n\r\n%s",
+		settings.AdminPathFamilyImport, len(rest)+64<<10, rest[:64<<10])
+	response, err := http.ReadResponse(bufio.NewReader(client), nil)
+	if err != nil || response.StatusCode != http.StatusBadRequest {
+		t.Fatal(response, err)
+	}
+	if _, err := client.Write(rest); err != nil {
+		t.Error(err)
 	}
 }
