@@ -76,7 +76,7 @@ func (f *family) abandon(m *message) {
 	}
 	f.detach(m)
 	m.session, m.blame = 0, b
-	if !m.kept && m.settles() {
+	if m.settles() && !m.kept {
 		// The consumer cancels this handler, if it has started one. An older SDK never reports its buffer, and
 		// may have asked for hours.
 		m.at = min(m.at, f.Clock.Now().Add(bounds.QueueResumeMs*time.Millisecond))
