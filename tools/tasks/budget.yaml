@@ -19,40 +19,40 @@ programs: [age, cc, chromium, fish, git, groff, ip, luacheck, mandoc, micromamba
   redis-server, shellcheck, systemd-analyze, tshark, zsh]
 
 # The parts of ./task test:ci. On a new machine they start in this order, two at a time.
-#   minutes  its time on two cores with Go's build cache filled; a part starts only if that much is left
+#   minutes  its time on two cores, beside another part; it starts only if that much is left
 #   ignores  groups and patterns that cannot affect it; every other file counts
 #   reads    exceptions from ignores
 #   holds    what it needs for itself: both cores, or a folder that it writes
 #   always   its pass is never reused
 parts:
-  - {task: "test:upgrade", minutes: 2, always: true, holds: [cores]}
+  - {task: "test:upgrade", minutes: 1, always: true, holds: [cores]}
   - {task: "check:shell", minutes: 0.1}
   - {task: "check:drift", minutes: 0.3, holds: [page]}
   - {task: "check:selftest:spec", minutes: 0.3}
   - {task: "conformance:coverage", minutes: 0.2}
   - {task: "docs", minutes: 1}
   - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
-  - {task: "check:compat", minutes: 3, holds: [dotnet], ignores: [docs, ci]}
+  - {task: "check:compat", minutes: 6, holds: [dotnet], ignores: [docs, ci]}
   - {task: "check:compat:behaviour", minutes: 2, holds: [cores], ignores: [docs, ci, go-tests, sdks]}
-  - {task: "test:slow", minutes: 2, holds: [cores]}
-  - {task: "test:programs", minutes: 10, holds: [cores]}
+  - {task: "test:slow", minutes: 3, holds: [cores]}
+  - {task: "test:programs", minutes: 13, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}
 
-  - {task: "unit:typescript", minutes: 2, ignores: &not-typescript [docs, ci, go-tests, python, rust, dotnet]}
+  - {task: "unit:typescript", minutes: 3, ignores: &not-typescript [docs, ci, go-tests, python, rust, dotnet]}
   - {task: "check:sdk:typescript", minutes: 1, ignores: *not-typescript}
   - {task: "conformance:sdk:typescript", minutes: 1.5, holds: [conformance], ignores: *not-typescript}
   - {task: "guides:typescript", minutes: 0.3, ignores: *not-typescript, reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
-  - {task: "page:test", minutes: 1, holds: [page], ignores: *not-typescript}
+  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript}
 
-  - {task: "unit:python", minutes: 4, ignores: &not-python [docs, ci, go-tests, typescript, rust, dotnet]}
+  - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, go-tests, typescript, rust, dotnet]}
   - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
   - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
   - {task: "guides:python", minutes: 0.3, ignores: *not-python, reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
-  - {task: "unit:rust", minutes: 4, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}
+  - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}
   - {task: "check:sdk:rust", minutes: 1, ignores: *not-rust}
   - {task: "conformance:sdk:rust", minutes: 1.5, holds: [conformance], ignores: *not-rust}
   - {task: "guides:rust", minutes: 0.3, ignores: *not-rust, reads: [docs/guides/, internal/dev/doctest/]}
