@@ -2951,9 +2951,9 @@
   edits:
   - file: broker/kv/transaction.go
     find: |-
-      t.declineInsert(call, key):
+      t.replyInsertError(call, key):
     put: |-
-      !fault("kv.insert-replaces") && t.declineInsert(call, key):
+      !fault("kv.insert-replaces") && t.replyInsertError(call, key):
 
 - id: kv.range-undone
   side: broker

@@ -155,7 +155,7 @@ func (b *buffer) release() {
 // Refuse implements dispatch.Refuser.
 func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
 	d.requests.Requested(call.Type)
-	d.requests.Refuse(s, call, code, text)
+	d.requests.ReplyError(s, call, code, text)
 }
 
 // answer sends a failure, or the success of a request whose reply has no fields.
@@ -163,7 +163,7 @@ func (d *Domain) answer(r request, f failure) {
 	if f.code == 0 {
 		r.session.Reply(r.call, domain.Success)
 	} else {
-		d.requests.Refuse(r.session, r.call, f.code, f.text)
+		d.requests.ReplyError(r.session, r.call, f.code, f.text)
 	}
 }
 

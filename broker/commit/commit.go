@@ -66,9 +66,9 @@ func (c *commit) attempt() {
 	f.withLocks(locks, func() {
 		switch {
 		case busy != "":
-			f.Decline(c.session, c.call, wire.CodeCommitBusy, busy)
+			f.ReplyError(c.session, c.call, wire.CodeCommitBusy, busy)
 		case !accepting(locks) || int64(f.Waiting()) >= f.Limits.StorageWaitingMax:
-			f.Decline(c.session, c.call, wire.CodeCommitBusy, domain.TextNotAccepted)
+			f.ReplyError(c.session, c.call, wire.CodeCommitBusy, domain.TextNotAccepted)
 		case rejection != nil:
 			c.reject(c.call, rejection)
 		default:
@@ -107,7 +107,7 @@ func (c *commit) holdFiles() (holds domain.Holds, rejection *domain.Rejection) {
 func (c *commit) decide(f *family, shares []domain.Share, full string) {
 	if c.fence != nil {
 		if reason := c.fence.Check(); reason != "" {
-			f.Decline(c.session, c.call, wire.CodeCommitFenced, reason)
+			f.ReplyError(c.session, c.call, wire.CodeCommitFenced, reason)
 			return
 		}
 	}
@@ -121,7 +121,7 @@ func (c *commit) decide(f *family, shares []domain.Share, full string) {
 		}
 	}
 	if full != "" && c.queue.Freed() < int64(c.rowBytes) {
-		f.Decline(c.session, c.call, wire.CodeCommitBusy, full)
+		f.ReplyError(c.session, c.call, wire.CodeCommitBusy, full)
 		return
 	}
 	var batch store.Batch
@@ -157,7 +157,7 @@ func (c *commit) wait(l line, occupied *domain.Rejection) {
 	}
 	w.Fail = func(code wire.Code, text string) {
 		if code == wire.CodeRequestCancelled {
-			c.domain.Decline(c.session, w.Call, code, text)
+			c.domain.ReplyError(c.session, w.Call, code, text)
 		} else {
 			c.reject(w.Call, &domain.Rejection{Part: occupied.Part, Code: code, Text: text})
 		}

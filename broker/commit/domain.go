@@ -53,17 +53,17 @@ func New(env domain.Env, m *metrics.Commit, others Domains) *Domain {
 func (d *Domain) Apply(s peer.Session, call peer.Call, req wire.CommitApplyRequestView, beyondBound error) {
 	switch {
 	case beyondBound != nil:
-		d.RefuseBound(s, call, beyondBound)
+		d.ReplyDispatchLimitError(s, call, beyondBound)
 		return
 	case req.HasUpload && req.Parts.Len() > 0:
-		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, "a commit with an upload must have no parts of its own")
+		d.ReplyDispatchError(s, call, wire.CodeAttachmentBadRequest, "a commit with an upload must have no parts of its own")
 		return
 	case !req.HasUpload && req.Parts.Len() == 0:
-		d.Refuse(s, call, "", wire.CodeCommitBadRequest, "the commit has no parts")
+		d.ReplyDispatchError(s, call, wire.CodeCommitBadRequest, "the commit has no parts")
 		return
 	}
 	if reason := d.Store.Refusal(store.Reading); reason != "" { // the other domains may not be loaded
-		d.Refuse(s, call, "", wire.CodeCommitBusy, reason)
+		d.ReplyDispatchError(s, call, wire.CodeCommitBusy, reason)
 		return
 	}
 	if req.HasUpload {
@@ -77,13 +77,13 @@ func (d *Domain) Apply(s peer.Session, call peer.Call, req wire.CommitApplyReque
 func (d *Domain) applyParts(s peer.Session, call peer.Call, req wire.CommitApplyRequestView, count int, lists ...wire.CommitPartList) {
 	files, code, text := domain.ParseFiles(req.Files.Owned(), count)
 	if code != 0 {
-		d.Refuse(s, call, "", code, text)
+		d.ReplyDispatchError(s, call, code, text)
 		return
 	}
 	c := &commit{domain: d, session: s, call: call, files: files, need: store.Removing, deadline: d.Clock.Now().Add(domain.Ms(int64(req.EffectiveWait())))}
 	if req.HasFence {
 		if code, text := c.addFence(req.Fence); code != 0 {
-			d.Refuse(s, call, "", code, text)
+			d.ReplyDispatchError(s, call, code, text)
 			return
 		}
 	}

@@ -14,11 +14,11 @@ import (
 // answered for, so nothing is kept per session.
 func (d *Domain) Sync(s peer.Session, call peer.Call, req wire.CommitSyncRequestView) {
 	if reason := d.Store.Refusal(store.Reading); reason != "" { // a store that is not open has no level yet
-		d.Refuse(s, call, "", wire.CodeCommitBusy, reason)
+		d.ReplyDispatchError(s, call, wire.CodeCommitBusy, reason)
 		return
 	}
 	if reason := d.unreachable(req.Level); reason != "" {
-		d.Refuse(s, call, "", wire.CodeCommitLevelUnreachable, reason)
+		d.ReplyDispatchError(s, call, wire.CodeCommitLevelUnreachable, reason)
 		return
 	}
 	within := time.Duration(0)

@@ -33,9 +33,9 @@ func (d *Domain) applyUploaded(s peer.Session, call peer.Call, req wire.CommitAp
 	})
 	switch {
 	case code != 0:
-		d.Refuse(s, call, "", code, text)
+		d.ReplyDispatchError(s, call, code, text)
 	case count == 0:
-		d.Refuse(s, call, "", wire.CodeCommitBadRequest, "the upload is empty")
+		d.ReplyDispatchError(s, call, wire.CodeCommitBadRequest, "the upload is empty")
 	default:
 		d.applyParts(s, call, req, count, lists...)
 	}

@@ -34,11 +34,11 @@ func (d *Domain) authorizedQueue(
 	r, err := parseQueue(string(text))
 	switch {
 	case beyondBound != nil:
-		d.RefuseBound(s, call, beyondBound)
+		d.ReplyDispatchLimitError(s, call, beyondBound)
 	case err != nil:
-		d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, err.Error())
+		d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSetting, err.Error())
 	case !s.AuthorizeRoute(level, r):
-		d.Refuse(s, call, "", wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		d.ReplyDispatchError(s, call, wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
 	default:
 		return r, true
 	}
@@ -55,7 +55,7 @@ func (d *Domain) authorizedDefinition(
 	}
 	def, err := define(queue, req)
 	if err != nil {
-		d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, err.Error())
+		d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSetting, err.Error())
 	}
 	return def
 }
@@ -76,19 +76,19 @@ func (h requests) CreateConsumer(
 	}
 	atEnd := req.Start == wire.StreamConsumerStartEnd
 	if atEnd && req.HasSince {
-		d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, textStarts)
+		d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSetting, textStarts)
 		return
 	}
 	d.Execute(s, call, store.Reading, int(def.charge), func(f *family, _ clock.Instant) {
 		switch {
 		case f.answerExisting(s, call, def):
 		case !s.AuthorizeRoute(wire.AccessSend, def.queue):
-			f.Decline(s, call, wire.CodeStreamUnauthorized,
+			f.ReplyError(s, call, wire.CodeStreamUnauthorized,
 				wire.TextPermissionDenied+": the consumer does not exist, and creating it needs send access to the queue")
 		case !d.streams.CanControl():
-			f.Decline(s, call, wire.CodeStreamBusy, stream.TextOldFormat)
+			f.ReplyError(s, call, wire.CodeStreamBusy, stream.TextOldFormat)
 		case d.isFuture(req.Since):
-			f.Decline(s, call, wire.CodeStreamInvalidSetting, textFuture)
+			f.ReplyError(s, call, wire.CodeStreamInvalidSetting, textFuture)
 		default:
 			f.Then(func() { f.create(s, call, def, req.Since, !atEnd) })
 		}
@@ -102,7 +102,7 @@ func (f *family) answerExisting(s peer.Session, call peer.Call, def *definition)
 		return false
 	}
 	if what := c.conflict(def); what != "" {
-		f.reject(s, call, wire.CodeStreamConsumerConflict,
+		f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerConflict,
 			"the queue has a consumer with another "+what+"; update or delete it, or use another queue")
 	} else {
 		f.reply(s, call, domain.Success)
@@ -113,7 +113,7 @@ func (f *family) answerExisting(s peer.Session, call peer.Call, def *definition)
 // create finds where a new consumer starts, and stores it. It runs without the lock.
 func (f *family) create(s peer.Session, call peer.Call, def *definition, sinceMs uint64, hasSince bool) {
 	if reason := f.Store.Refusal(store.Adding); reason != "" {
-		f.Decline(s, call, wire.CodeStreamBusy, reason)
+		f.ReplyError(s, call, wire.CodeStreamBusy, reason)
 		return
 	}
 	f.domain.streams.Position(s, call, def.selector, sinceMs, hasSince, func(call peer.Call, position uint64) {
@@ -139,7 +139,7 @@ func (f *family) admit(s peer.Session, call peer.Call, consumers, bytes int64) b
 	default:
 		return true
 	}
-	f.Decline(s, call, wire.CodeStreamInvalidSetting, limit+" is reached; delete a consumer, or raise the limit")
+	f.ReplyError(s, call, wire.CodeStreamInvalidSetting, limit+" is reached; delete a consumer, or raise the limit")
 	return false
 }
 
@@ -162,9 +162,9 @@ func (h requests) UpdateConsumer(
 	h.d.Execute(s, call, store.Removing, int(def.charge), func(f *family, _ clock.Instant) {
 		switch c := f.find(def.queue); {
 		case c == nil:
-			f.reject(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
+			f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
 		case !stream.SameScope(c.selector, def.selector):
-			f.Decline(s, call, wire.CodeStreamInvalidSetting, "the selector counts offsets in another stream, area or "+
+			f.ReplyError(s, call, wire.CodeStreamInvalidSetting, "the selector counts offsets in another stream, area or "+
 				"realm, where the position means nothing; delete the consumer and create it again, "+
 				"with a start time (since) so that it does not repeat every record")
 		case f.admit(s, call, 0, def.charge-c.charge):
@@ -184,22 +184,22 @@ func (h requests) SeekConsumer(
 	}
 	atEnd := req.Start == wire.StreamConsumerStartEnd
 	if atEnd && (req.HasSince || req.HasPosition) || req.HasSince && req.HasPosition {
-		h.d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, textStarts)
+		h.d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSetting, textStarts)
 		return
 	}
 	if h.d.isFuture(req.Since) {
-		h.d.Refuse(s, call, "", wire.CodeStreamInvalidSetting, textFuture)
+		h.d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSetting, textFuture)
 		return
 	}
 	h.d.Execute(s, call, store.Removing, len(req.Queue), func(f *family, _ clock.Instant) {
 		c := f.find(r)
 		if c == nil {
-			f.reject(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
+			f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
 			return
 		}
 		def := c.definition
 		if !s.Authorize(wire.AccessRead, def.selector) {
-			f.Decline(s, call, wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+			f.ReplyError(s, call, wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
 			return
 		}
 		found := func(call peer.Call, position uint64) {
@@ -216,7 +216,7 @@ func (h requests) SeekConsumer(
 func (f *family) seek(s peer.Session, call peer.Call, def *definition, position uint64) {
 	c := f.find(def.queue)
 	if c == nil || c.definition != def {
-		f.Decline(s, call, wire.CodeStreamBusy, "the consumer was changed during the request")
+		f.ReplyError(s, call, wire.CodeStreamBusy, "the consumer was changed during the request")
 		return
 	}
 	f.Log.Info("a stream consumer was moved", "family", f.Number, "queue", c.Queue, "from", c.progress.Next, "to", position)
@@ -261,7 +261,7 @@ func (h requests) ConsumerInfo(
 	}
 	h.d.Execute(s, call, store.Reading, len(req.Queue), func(f *family, _ clock.Instant) {
 		if c := f.find(r); c == nil {
-			f.reject(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
+			f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
 		} else {
 			info := f.info(c)
 			f.reply(s, call, domain.Encode(&info))
@@ -294,9 +294,9 @@ func (f *family) reply(s peer.Session, call peer.Call, value []byte) {
 	f.afterChanges(s, call, func(call peer.Call) { s.Reply(call, value) })
 }
 
-// reject is reply with an error.
-func (f *family) reject(s peer.Session, call peer.Call, code wire.Code, text string) {
-	f.afterChanges(s, call, func(call peer.Call) { f.Decline(s, call, code, text) })
+// replyErrorAfterChanges is reply with an error.
+func (f *family) replyErrorAfterChanges(s peer.Session, call peer.Call, code wire.Code, text string) {
+	f.afterChanges(s, call, func(call peer.Call) { f.ReplyError(s, call, code, text) })
 }
 
 func (f *family) afterChanges(s peer.Session, call peer.Call, answer func(peer.Call)) {

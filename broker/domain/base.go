@@ -109,7 +109,7 @@ func (b *Base) serve(now clock.Instant) {
 	for n := 0; n < bounds.StorageSliceMax && b.pending.Len() > 0 && (*b.pending.First()).deadline <= now; n++ {
 		p := *b.pending.First()
 		p.Take()
-		b.common.Requests.refuse(p.Session, p.Call, p.code, TextStoreLate, true)
+		b.common.Requests.replyError(p.Session, p.Call, p.code, TextStoreLate, true)
 	}
 }
 
@@ -219,7 +219,7 @@ func (b *Base) Submit(batch store.Batch, within time.Duration, done func()) {
 // neither the store nor other sessions wait for it.
 func (b *Base) AfterFlush(s peer.Session, call peer.Call, read func(call peer.Call)) {
 	if reason := b.Store.Refusal(store.Removing); reason != "" {
-		b.Decline(s, call, b.traits.NotAccepted, reason)
+		b.ReplyError(s, call, b.traits.NotAccepted, reason)
 		return
 	}
 	p := b.Postpone(s, call)

@@ -13,7 +13,6 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -141,7 +140,7 @@ func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable
 // Execute runs a command of that many bytes in the turn of its family, or refuses it as not accepted.
 func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, bytes int, command func(f F, now clock.Instant)) (accepted bool) {
 	if reason := d.Store.For(s.Family()).Refusal(need); reason != "" {
-		d.Refuse(s, call, "", d.traits.NotAccepted, reason)
+		d.ReplyDispatchError(s, call, d.traits.NotAccepted, reason)
 		return false
 	}
 	return d.execute(s, call, bytes, command)
@@ -158,7 +157,7 @@ func (d *Durable[F]) execute(s peer.Session, call peer.Call, bytes int, command 
 		b.Leave()
 	}
 	if !accepted {
-		d.Refuse(s, call, "", d.traits.NotAccepted, TextNotAccepted)
+		d.ReplyDispatchError(s, call, d.traits.NotAccepted, TextNotAccepted)
 		return false
 	}
 	d.common.Requests.Requested(call.Type)
@@ -168,46 +167,6 @@ func (d *Durable[F]) execute(s peer.Session, call peer.Call, bytes int, command 
 
 // Requests returns the metrics of requests, for a domain that does without Execute.
 func (d *Shared) Requests() *Requests { return d.common.Requests }
-
-// Refuse implements dispatch.Refuser: it answers a request in place of Execute.
-func (d *Shared) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
-	d.common.Requests.Requested(call.Type)
-	d.common.Requests.refuse(s, call, code, text, true)
-}
-
-// Decline answers a command of Execute with an error.
-func (d *Shared) Decline(s peer.Session, call peer.Call, code wire.Code, text string) {
-	d.common.Requests.Refuse(s, call, code, text)
-}
-
-// DeclineCorrupt answers a request whose read has failed (ST-13). what names the data in the client's terms: the error of the read is
-// for the operator, and is in the log. It needs no lock.
-func (d *Shared) DeclineCorrupt(s peer.Session, call peer.Call, what string) {
-	d.Decline(s, call, wire.CodeStorageCorrupt, TextCorrupt(what))
-}
-
-// TextCorrupt returns the message of DeclineCorrupt.
-func TextCorrupt(what string) string {
-	return "storage corrupt: " + what + " cannot be read; the broker's log has the remedy"
-}
-
-// Reject is Decline in place of Execute, for a mistake that needs no state to be found. Its form is not that of Refuse (errors.md section 5).
-func (d *Shared) Reject(s peer.Session, call peer.Call, code wire.Code, text string) {
-	d.common.Requests.Requested(call.Type)
-	d.Decline(s, call, code, text)
-}
-
-// DeclineBound is Decline for the mistake that dispatch has left to a handler.
-func (d *Shared) DeclineBound(s peer.Session, call peer.Call, beyondBound error) {
-	e := codec.AsError(beyondBound)
-	d.Decline(s, call, wire.Code(e.Code()), e.Text())
-}
-
-// RefuseBound is DeclineBound in place of Execute.
-func (d *Shared) RefuseBound(s peer.Session, call peer.Call, beyondBound error) {
-	e := codec.AsError(beyondBound)
-	d.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
-}
 
 // Register executes SUBSCRIBE.
 func (d *Durable[F]) Register(s peer.Session, call peer.Call, sel pattern.Selector) {

@@ -168,7 +168,7 @@ func HoldItems(t store.Tenant, items ...store.Files) (*store.Hold, wire.Code, st
 func (b *Base) HoldFiles(s peer.Session, call peer.Call, items ...store.Files) (h *store.Hold, ok bool) {
 	h, code, text := HoldItems(b.Store, items...)
 	if code != 0 {
-		b.Decline(s, call, code, text)
+		b.ReplyError(s, call, code, text)
 	}
 	return h, code == 0
 }

@@ -88,7 +88,7 @@ func (d *Memory[S]) Execute(s peer.Session, call peer.Call, bytes int, command f
 	d.core.execute(s, call, bytes, func(f *memoryFamily[S], _ clock.Instant) {
 		result := command(f.state)
 		if result.reply == nil {
-			f.Decline(s, call, result.code, result.text)
+			f.ReplyError(s, call, result.code, result.text)
 			return
 		}
 		s.Reply(call, Encode(result.reply))
@@ -111,9 +111,14 @@ func (d *Memory[S]) Unregister(s peer.Session, call peer.Call, sel pattern.Selec
 	d.core.execute(s, call, len(sel.Text()), func(f *memoryFamily[S], _ clock.Instant) { f.unsubscribe(s, call, sel) })
 }
 
-// Refuse implements dispatch.Refuser: it answers a request in place of Execute.
-func (d *Memory[S]) Refuse(s peer.Session, call peer.Call, route string, code wire.Code, text string) {
-	d.core.Refuse(s, call, route, code, text)
+// ReplyDispatchError counts and answers a request in place of Execute, as if dispatch had rejected it.
+func (d *Memory[S]) ReplyDispatchError(s peer.Session, call peer.Call, code wire.Code, text string) {
+	d.core.ReplyDispatchError(s, call, code, text)
+}
+
+// Refuse implements dispatch.Refuser. A domain's own code calls ReplyDispatchError.
+func (d *Memory[S]) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
+	d.ReplyDispatchError(s, call, code, text)
 }
 
 // CloseSession ends the session's registrations. The state stays.

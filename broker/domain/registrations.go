@@ -122,7 +122,7 @@ func (t *Registrations) Subscribe(p peer.Session, call peer.Call, sel pattern.Se
 		s = &subscriber{byText: map[string]*Registration{}}
 	}
 	if code, text := t.room(p, s, sel); text != "" {
-		t.feed.Requests.Refuse(p, call, code, text)
+		t.feed.Requests.ReplyError(p, call, code, text)
 		return
 	}
 	r := &Registration{ID: t.feed.ids.Add(1), Selector: sel.Clone(), Value: p}

@@ -65,16 +65,16 @@ func (r *Requests) Failed(t wire.MessageType, code wire.Code) {
 	counter.Inc()
 }
 
-// Refuse counts a refusal of the domain and enqueues it.
-func (r *Requests) Refuse(s peer.Session, call peer.Call, code wire.Code, text string) bool {
-	return r.refuse(s, call, code, text, false)
+// ReplyError counts an error of the domain and enqueues its reply.
+func (r *Requests) ReplyError(s peer.Session, call peer.Call, code wire.Code, text string) bool {
+	return r.replyError(s, call, code, text, false)
 }
 
-// refuse answers in the form of the operation (errors.md section 5).
-func (r *Requests) refuse(s peer.Session, call peer.Call, code wire.Code, text string, ingress bool) bool {
+// replyError answers in the error form of the operation (errors.md section 5).
+func (r *Requests) replyError(s peer.Session, call peer.Call, code wire.Code, text string, fromDispatch bool) bool {
 	r.Failed(call.Type, code)
 	switch form, labelled := r.operations[call.Type%typesPerDomain].form, call.Label != 0; {
-	case form != "plain" && form != "stream", s.Negotiated(), form == "plain" && ingress && labelled:
+	case form != "plain" && form != "stream", s.Negotiated(), form == "plain" && fromDispatch && labelled:
 		return s.Refuse(call, code, text)
 	case form == "stream" && (r.streamForm == "coded" || labelled && r.streamForm != "plain"):
 		return s.Reply(call, wire.AppendStreamCoded(nil, code, text))

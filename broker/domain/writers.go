@@ -114,7 +114,7 @@ func (b *Base) failWriter(w *Writer, code wire.Code, text string) {
 	if w.Fail != nil {
 		w.Fail(code, text)
 	} else {
-		b.Decline(w.Session, w.Call, code, text)
+		b.ReplyError(w.Session, w.Call, code, text)
 	}
 }
 

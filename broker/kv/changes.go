@@ -29,7 +29,7 @@ func (d *Domain) Changes(s peer.Session, call peer.Call, r pattern.Route, req wi
 	d.Execute(s, call, store.Reading, len(prefix), func(f *family, now clock.Instant) {
 		j := f.journalOf(r.Path(), prefix, len(prefix)-len(req.Prefix))
 		if j == nil {
-			f.Decline(s, call, wire.CodeKVBusy, "kv_watched_bytes_max is reached; watch fewer prefixes, or raise the limit")
+			f.ReplyError(s, call, wire.CodeKVBusy, "kv_watched_bytes_max is reached; watch fewer prefixes, or raise the limit")
 			return
 		}
 		seen, issued := j.locate(req.Cursor)
@@ -112,7 +112,7 @@ func (f *family) answerWatcher(w *watcher, shared *news) {
 		*shared = news{q, f.encodeChanges(w)}
 	}
 	if shared.reply == nil {
-		f.Decline(w.session, w.call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		f.ReplyError(w.session, w.call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 		return
 	}
 	w.session.Reply(w.call, shared.reply)

@@ -48,11 +48,11 @@ func (l *claims) first() *list.Element {
 func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.KVHoldRequestView) {
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Insert, Key: req.Key, Value: req.Value})
 	if problem != "" {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 		return
 	}
 	if d.Format != nil && d.Format() < store.FirstFormatWithHeldKeys {
-		d.Refuse(s, call, "", wire.CodeKVBusy, "held keys are unavailable until every node of the cluster is upgraded")
+		d.ReplyDispatchError(s, call, wire.CodeKVBusy, "held keys are unavailable until every node of the cluster is upgraded")
 		return
 	}
 	c := &claim{
@@ -84,7 +84,7 @@ func (f *family) admitClaim(c *claim, full string) {
 		return
 	}
 	if full != "" {
-		f.Decline(c.session, c.call, wire.CodeKVBusy, full)
+		f.ReplyError(c.session, c.call, wire.CodeKVBusy, full)
 		return
 	}
 	f.joinLine(c)
@@ -98,12 +98,12 @@ func (f *family) admitClaim(c *claim, full string) {
 // holdAgain answers a HOLD whose holder has the key already, once that is durable.
 func (f *family) holdAgain(c *claim, h *hold) {
 	if c.hold.duration != h.duration { // the client would count on a time that a restart does not know
-		f.Decline(c.session, c.call, wire.CodeKVInvalidRoute, fmt.Sprintf("this holder holds the key with a ttl of %d ms", h.duration.Milliseconds()))
+		f.ReplyError(c.session, c.call, wire.CodeKVInvalidRoute, fmt.Sprintf("this holder holds the key with a ttl of %d ms", h.duration.Milliseconds()))
 		return
 	}
 	answer := func(call peer.Call) {
 		if f.heldBy(h.route.Path(), h.key, h.holder) != h {
-			f.Decline(c.session, call, wire.CodeKVKeyExists, "the key was written while it was being inserted")
+			f.ReplyError(c.session, call, wire.CodeKVKeyExists, "the key was written while it was being inserted")
 			return
 		}
 		h.restart(f.Clock.Now())
@@ -145,7 +145,7 @@ func (f *family) joinLine(c *claim) {
 		if cell.keyspace.occupied() && !f.domain.live(cell.row).present() {
 			code, text = wire.CodeKVIsolationConflict, textOccupied
 		}
-		f.afterWriteOf(c.insert, c.session, c.call, func(call peer.Call) { f.Decline(c.session, call, code, text) })
+		f.afterWriteOf(c.insert, c.session, c.call, func(call peer.Call) { f.ReplyError(c.session, call, code, text) })
 	}
 }
 

@@ -65,11 +65,11 @@ func (d *Domain) Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestVi
 	}
 	switch {
 	case err != nil:
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, err.Error())
 	case !s.AuthorizeRoute(level, r):
-		d.Refuse(s, call, "", wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		d.ReplyDispatchError(s, call, wire.CodeKVUnauthorized, wire.TextPermissionDenied)
 	case len(r.Canonical()) > bounds.RouteBytesMax:
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, textRouteTooLong)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, textRouteTooLong)
 	default:
 		t := &transaction{session: s, route: r, readOnly: level == wire.AccessRead, persistence: req.Persistence}
 		d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) { f.begin(t, call) })
@@ -79,7 +79,7 @@ func (d *Domain) Begin(s peer.Session, call peer.Call, req wire.KVBeginRequestVi
 // BeginWait opens a read-write transaction when its turn comes.
 func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req wire.KVBeginWaitRequestView) {
 	if len(r.Canonical()) > bounds.RouteBytesMax {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, textRouteTooLong)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, textRouteTooLong)
 		return
 	}
 	t := &transaction{session: s, route: r.Clone(), waits: true}
@@ -102,9 +102,9 @@ func (d *Domain) use(s peer.Session, call peer.Call, id uint64, routeText []byte
 	accepted := d.Execute(s, call, store.Reading, len(routeText), func(f *family, now clock.Instant) {
 		switch t := f.find(s.Number(), id, now); {
 		case t == nil:
-			d.Decline(s, call, wire.CodeKVTransactionNotFound, "the session has no such transaction")
+			d.ReplyError(s, call, wire.CodeKVTransactionNotFound, "the session has no such transaction")
 		case !t.hasRoute(codec.Alias(routeText)):
-			d.Decline(s, call, wire.CodeKVInvalidRoute, otherRoute(routeText))
+			d.ReplyError(s, call, wire.CodeKVInvalidRoute, otherRoute(routeText))
 		default:
 			found, t.idleAt = t, now.Add(domain.Ms(d.Limits.KVTxIdleMs))
 			t.inUse.Store(true)
@@ -150,7 +150,7 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 		t.family.Do(func() {
 			if reason := cmp.Or(reason, t.family.Store.NoRoom(batch)); reason != "" {
 				t.family.rollBack(t, refused)
-				d.Decline(s, call, wire.CodeKVBusy, reason)
+				d.ReplyError(s, call, wire.CodeKVBusy, reason)
 				return
 			}
 			t.family.commit(t, call, batch)
@@ -170,14 +170,14 @@ func (d *Domain) Rollback(s peer.Session, call peer.Call, req wire.KVRollbackReq
 func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, beyondBound error) {
 	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
 		if beyondBound != nil {
-			d.DeclineBound(s, call, beyondBound)
+			d.ReplyLimitError(s, call, beyondBound)
 			return
 		}
 		g := lookups.Get().(*lookup)
 		g.bytes = store.KVRows.AppendKey(g.bytes[:0], t.family.Number, t.route.Path(), req.Key)
 		found, err := t.get(g.bytes)
 		if err != nil {
-			d.DeclineCorrupt(s, call, "the key")
+			d.ReplyCorrupt(s, call, "the key")
 			return
 		}
 		files, ok := t.family.listFiles(s, call, found)
@@ -196,14 +196,14 @@ func (d *Domain) Get(s peer.Session, call peer.Call, req wire.KVGetRequestView, 
 func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView, beyondBound error) {
 	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
 		if beyondBound != nil {
-			d.DeclineBound(s, call, beyondBound)
+			d.ReplyLimitError(s, call, beyondBound)
 			return
 		}
 		switch page, err := t.page(&req); {
 		case errors.Is(err, domain.ErrUnfetchable):
-			d.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+			d.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 		case err != nil:
-			d.DeclineCorrupt(s, call, "the next key of the range")
+			d.ReplyCorrupt(s, call, "the next key of the range")
 		default:
 			s.Reply(call, domain.Encode(page))
 		}

@@ -94,14 +94,14 @@ func (f *family) begin(t *transaction, call peer.Call) {
 		f.add(t, call)
 	case k != nil && k.pausedFor != nil: // it is the turn of a commit that has waited
 		k.rejected = true
-		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
+		f.ReplyError(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
 	case k == nil || k.writer == nil:
 		f.take(t, call)
 	case k.writer.id == 0: // whether that one opens is not decided yet
 		k.writer.behind.Add(f.Postpone(t.session, call), func(call peer.Call) { f.begin(t, call) })
 	default:
 		k.rejected = true
-		f.Decline(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
+		f.ReplyError(t.session, call, wire.CodeKVIsolationConflict, textOccupied)
 	}
 }
 
@@ -138,7 +138,7 @@ func (f *family) take(t *transaction, call peer.Call) {
 // add opens a transaction and replies (K-15).
 func (f *family) add(t *transaction, call peer.Call) {
 	if int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax || f.open >= f.Limits.KVTxPerFamilyMax {
-		f.Decline(t.session, call, wire.CodeKVBusy, "too many open transactions")
+		f.ReplyError(t.session, call, wire.CodeKVBusy, "too many open transactions")
 		if !t.readOnly {
 			f.release(t.keyspace)
 		}

@@ -198,7 +198,7 @@ func (f *family) expireHolds(now clock.Instant) {
 // leader lease holds its reply back (CL-06).
 func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wire.KVExtendRequestView) {
 	if reason := d.Store.Refusal(store.Reading); reason != "" {
-		d.Refuse(s, call, "", wire.CodeKVBusy, reason)
+		d.ReplyDispatchError(s, call, wire.CodeKVBusy, reason)
 		return
 	}
 	key, came := store.KVRows.Key(s.Family(), r.Path(), req.Key), d.Clock.Now()
@@ -218,7 +218,7 @@ func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wir
 	d.Requests().Requested(call.Type)
 	d.Requests().Answered(call.Type, d.Clock.Now().Sub(came))
 	if code != 0 {
-		d.Decline(s, call, code, text)
+		d.ReplyError(s, call, code, text)
 		return
 	}
 	s.Reply(call, domain.Success)
@@ -228,7 +228,7 @@ func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wir
 func (d *Domain) Release(s peer.Session, call peer.Call, r pattern.Route, req wire.KVReleaseRequestView) {
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Remove, Key: req.Key})
 	if problem != "" {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 		return
 	}
 	id := req.Holder

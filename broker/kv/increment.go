@@ -16,7 +16,7 @@ const numberBytesMax = len("-9223372036854775808")
 func (d *Domain) Increment(s peer.Session, call peer.Call, r pattern.Route, req wire.KVIncrementRequestView) {
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Increment, Key: req.Key, Amount: req.Amount, TTLMs: req.TTL})
 	if problem != "" {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 		return
 	}
 	d.write(writeRequest{write: w, session: s, call: call, sync: !req.Buffered}, req.EffectiveWait())

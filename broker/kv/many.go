@@ -26,7 +26,7 @@ func (d *Domain) GetMany(s peer.Session, call peer.Call, r pattern.Route, req wi
 	keys, bytes := make([][]byte, 0, req.Keys.Len()), 0
 	for named := range req.Keys.All() {
 		if problem := d.checkKey(named.Key); problem != "" {
-			d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+			d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 			return
 		}
 		keys, bytes = append(keys, store.KVRows.Key(s.Family(), r.Path(), named.Key)), bytes+len(named.Key)
@@ -37,7 +37,7 @@ func (d *Domain) GetMany(s peer.Session, call peer.Call, r pattern.Route, req wi
 	}
 	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
 		if !t.readOnly {
-			d.Decline(s, call, wire.CodeKVInvalidRoute, "GET_MANY takes only a read-only transaction")
+			d.ReplyError(s, call, wire.CodeKVInvalidRoute, "GET_MANY takes only a read-only transaction")
 			return
 		}
 		var held map[int]holdEnd
@@ -119,11 +119,11 @@ func (f *family) readEntries(
 		reply.HasFiles = len(reply.Files) > 0
 		return domain.Encode(&reply), true
 	case errors.Is(err, domain.ErrUnfetchable):
-		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	case errors.Is(err, errEntryTooLarge):
-		f.Decline(s, call, wire.CodeKVInvalidRoute, err.Error())
+		f.ReplyError(s, call, wire.CodeKVInvalidRoute, err.Error())
 	default:
-		f.DeclineCorrupt(s, call, "the key")
+		f.ReplyCorrupt(s, call, "the key")
 	}
 	return nil, false
 }

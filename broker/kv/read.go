@@ -38,7 +38,7 @@ func (d *Domain) Read(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	}
 	found, err := f.rows.get(l.bytes)
 	if err != nil {
-		d.DeclineCorrupt(s, call, "the key")
+		d.ReplyCorrupt(s, call, "the key")
 		return
 	}
 	if !found.present() || found.version > done { // the store may show a write that began meanwhile and is not durable yet
@@ -71,7 +71,7 @@ func (f *family) answerRead(s peer.Session, call peer.Call, l *lookup, r row, he
 func (f *family) listFiles(s peer.Session, call peer.Call, r row) (list []wire.KVFile, ok bool) {
 	files, ok := f.FilesFor(s, r.files)
 	if !ok {
-		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	}
 	return domain.ListFiles(list, 0, files), ok
 }

@@ -15,7 +15,7 @@ import (
 func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire.KVWriteRequestView) {
 	files, code, text := domain.ParseFiles(req.Files.Owned(), 1)
 	if code != 0 {
-		d.Refuse(s, call, "", code, text)
+		d.ReplyDispatchError(s, call, code, text)
 		return
 	}
 	m := Mutation{
@@ -24,11 +24,11 @@ func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire
 	}
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), m)
 	if problem != "" {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		d.ReplyDispatchError(s, call, wire.CodeKVInvalidRoute, problem)
 		return
 	}
 	if problem := m.checkFiles(len(req.Route)); problem != "" {
-		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, problem)
+		d.ReplyDispatchError(s, call, wire.CodeAttachmentBadRequest, problem)
 		return
 	}
 	d.write(writeRequest{write: w, session: s, call: call, sync: req.Sync}, req.EffectiveWait())
@@ -81,7 +81,7 @@ func (f *family) load(w *write, s peer.Session, call peer.Call, admit func()) {
 			w.cell.load(stored)
 		} else if w.hasCondition() && !w.cell.loaded {
 			f.unpin(w.cell)
-			f.DeclineCorrupt(s, call, "the key")
+			f.ReplyCorrupt(s, call, "the key")
 			return
 		}
 		admit()
@@ -105,7 +105,7 @@ func (f *family) park(request writeRequest) {
 	waiter.Files = domain.ItemFiles{request.Files}
 	waiter.Fail = func(code wire.Code, text string) {
 		f.unpin(request.cell)
-		f.Decline(request.session, waiter.Call, code, text)
+		f.ReplyError(request.session, waiter.Call, code, text)
 	}
 	waiter.Start = func() {
 		if reason := f.Store.Recheck(request.need()); reason != "" {
@@ -126,7 +126,7 @@ func (f *family) execute(request writeRequest) {
 	}
 	if code, text := f.check(w); code != 0 {
 		s := request.session
-		f.afterWriteOf(w, s, request.call, func(call peer.Call) { f.Decline(s, call, code, text) })
+		f.afterWriteOf(w, s, request.call, func(call peer.Call) { f.ReplyError(s, call, code, text) })
 		return
 	}
 	hold, ok := f.HoldFiles(request.session, request.call, w.Files)

@@ -75,14 +75,14 @@ func (t *transaction) get(key []byte) (r row, err error) {
 	return r, err
 }
 
-// declineInsert answers an INSERT whose key exists or cannot be read, and reports whether it has.
-func (t *transaction) declineInsert(call peer.Call, key []byte) bool {
+// replyInsertError answers an INSERT whose key exists or cannot be read, and reports whether it has.
+func (t *transaction) replyInsertError(call peer.Call, key []byte) bool {
 	r, err := t.get(t.key(key))
 	found := r.present()
 	if err != nil {
-		t.family.DeclineCorrupt(t.session, call, "the key")
+		t.family.ReplyCorrupt(t.session, call, "the key")
 	} else if found {
-		t.family.Decline(t.session, call, wire.CodeKVKeyExists, textKeyExists)
+		t.family.ReplyError(t.session, call, wire.CodeKVKeyExists, textKeyExists)
 	}
 	return found || err != nil
 }
@@ -100,7 +100,7 @@ func (t *transaction) clearedAround(key []byte) (low, high string, inside bool) 
 func (t *transaction) put(call peer.Call, routeBytes int, key, value []byte, list wire.KVFileList, ttlMs uint64, beyondBound error) {
 	files, code, text := domain.ParseItemFiles(list.Owned(), len(value), valueRoom(routeBytes, key))
 	if code != 0 && !t.readOnly && beyondBound == nil {
-		t.family.Decline(t.session, call, code, text)
+		t.family.ReplyError(t.session, call, code, text)
 		return
 	}
 	t.mutate(call, store.Set, key, value, files, ttlMs, beyondBound)
@@ -115,15 +115,15 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 	}
 	switch {
 	case t.readOnly:
-		f.Decline(s, call, wire.CodeKVWriteInReadonly, "the transaction is read-only")
+		f.ReplyError(s, call, wire.CodeKVWriteInReadonly, "the transaction is read-only")
 	case beyondBound != nil:
-		f.DeclineBound(s, call, beyondBound)
+		f.ReplyLimitError(s, call, beyondBound)
 	case verb == store.DeleteRange && bytes.Compare(key, value) >= 0:
-		f.Decline(s, call, wire.CodeKVInvalidRoute, wire.TextRangeOrder)
-	case call.Type == wire.TypeKVInsert && t.declineInsert(call, key):
+		f.ReplyError(s, call, wire.CodeKVInvalidRoute, wire.TextRangeOrder)
+	case call.Type == wire.TypeKVInsert && t.replyInsertError(call, key):
 	case t.mutations >= f.Limits.KVTxMutationsMax || t.bytes+size > f.Limits.KVTxBytesMax:
 		f.Do(func() { f.rollBack(t, overBudget) })
-		f.Decline(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")
+		f.ReplyError(s, call, wire.CodeKVTransactionAborted, "the transaction exceeds kv_tx_mutations_max or kv_tx_bytes_max and is rolled back")
 	default:
 		hold, ok := f.HoldFiles(s, call, files)
 		if !ok {
@@ -131,7 +131,7 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 		}
 		if reason := t.admit(verb, size); reason != "" {
 			hold.Release()
-			f.Decline(s, call, wire.CodeKVBusy, reason)
+			f.ReplyError(s, call, wire.CodeKVBusy, reason)
 			return
 		}
 		t.holds.Add(hold)

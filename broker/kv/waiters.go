@@ -84,7 +84,7 @@ func (f *family) dismiss(w *waiter) {
 
 func (f *family) fail(w *waiter, code wire.Code, text string) {
 	if !w.answered {
-		f.Decline(w.session, w.call, code, text)
+		f.ReplyError(w.session, w.call, code, text)
 	}
 	f.dismiss(w)
 }

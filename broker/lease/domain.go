@@ -190,7 +190,7 @@ func (d *Domain) refuseUnaccepted(s peer.Session, call peer.Call) {
 			code, text = wire.CodeLeaseTimeout, wire.TextInventoryUnavailable
 		}
 	}
-	d.metrics.Refuse(s, call, code, text)
+	d.metrics.ReplyError(s, call, code, text)
 }
 
 // command is a request while it executes.
@@ -259,7 +259,7 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 // Refuse implements dispatch.LeaseHandler: such requests are in the metrics of the domain, too (lease.md section 13).
 func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
 	d.metrics.Requested(call.Type)
-	d.metrics.Refuse(s, call, code, text)
+	d.metrics.ReplyError(s, call, code, text)
 }
 
 // Cancel implements dispatch.LeaseHandler (W-70, W-71, W-76). It is never refused and changes nothing but the line, so it does not
@@ -375,7 +375,7 @@ func (f *family) list(p peer.Session, call peer.Call, sel pattern.Selector, page
 	if bound != "" {
 		f.metrics.m.ListRefusedTotal.WithLabelValues(bound).Inc()
 		page.items = 0 // of the metrics: none is returned
-		f.refuse(p, call, wire.CodeLeaseQueueFull, textTooManyListings+bound)
+		f.replyError(p, call, wire.CodeLeaseQueueFull, textTooManyListings+bound)
 		return
 	}
 	if !p.Reply(call, page.finish(next, true, f.revision)) {

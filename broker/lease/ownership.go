@@ -73,7 +73,7 @@ func (f *family) acquire(p peer.Session, call peer.Call, r pattern.Route, owner 
 	case l.ownedBy(p, owner):
 		f.answerAcquire(p, call, wire.LeaseGrantKindAlreadyHeld, l.token) // L-22
 	case wait == 0:
-		f.refuse(p, call, wire.CodeLeaseHeld, wire.TextHeldByOther(l.owner())) // L-23
+		f.replyError(p, call, wire.CodeLeaseHeld, wire.TextHeldByOther(l.owner())) // L-23
 	default:
 		f.enqueue(p, call, l, owner, ttl, wait, at)
 	}
@@ -207,12 +207,12 @@ func (f *family) renew(p peer.Session, call peer.Call, r pattern.Route, owner []
 	l, was := f.settle(r.Text(), at)
 	switch {
 	case was == standingExpired:
-		f.refuse(p, call, wire.CodeLeaseExpired, wire.TextExpired) // L-41
+		f.replyError(p, call, wire.CodeLeaseExpired, wire.TextExpired) // L-41
 	case l == nil || !l.ownedBy(p, owner):
-		f.refuse(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-40, L-42
+		f.replyError(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-40, L-42
 	case l.token != token:
 		f.metrics.m.FenceRejectsTotal.Inc()
-		f.refuse(p, call, wire.CodeLeaseInvalidFence, wire.TextFenced) // L-43
+		f.replyError(p, call, wire.CodeLeaseInvalidFence, wire.TextFenced) // L-43
 	default:
 		l.deadline.Store(int64(at.now.Add(seconds(ttl)))) // L-44
 		f.expiries.Moved(l)
@@ -236,10 +236,10 @@ func (f *family) release(p peer.Session, call peer.Call, r pattern.Route, owner 
 	case was == standingExpired || l == nil:
 		f.reply(p, call, &wire.LeaseReleaseReply{}) // L-40, L-41: success, for any session
 	case !l.ownedBy(p, owner):
-		f.refuse(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-42
+		f.replyError(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-42
 	case l.token != token:
 		f.metrics.m.FenceRejectsTotal.Inc()
-		f.refuse(p, call, wire.CodeLeaseInvalidFence, wire.TextFenced) // L-43
+		f.replyError(p, call, wire.CodeLeaseInvalidFence, wire.TextFenced) // L-43
 	default:
 		f.remove(l) // L-44
 		f.reply(p, call, &wire.LeaseReleaseReply{})
@@ -319,13 +319,13 @@ func (f *family) encode(v value) []byte {
 	return encoded
 }
 
-// refuse enqueues an error reply and counts it.
-func (f *family) refuse(p peer.Session, call peer.Call, code wire.Code, message string) bool {
-	return f.metrics.Refuse(p, call, code, message)
+// replyError enqueues an error reply and counts it.
+func (f *family) replyError(p peer.Session, call peer.Call, code wire.Code, message string) bool {
+	return f.metrics.ReplyError(p, call, code, message)
 }
 
 // turnAway refuses what needed the state of s, which open may have made for it, and leaves none behind.
 func (f *family) turnAway(s *session, p peer.Session, call peer.Call, code wire.Code, message string) {
 	f.forget(s)
-	f.refuse(p, call, code, message)
+	f.replyError(p, call, code, message)
 }

@@ -36,7 +36,7 @@ func (c *command) postpone(s peer.Session, sel pattern.Selector, limit int) {
 	// A session whose slots were all taken by listings would not be read, and so lose its leases.
 	sessionMax := max(f.limits.SessionInFlightMax/2, 1)
 	if int64(f.postponed.Len()) >= f.limits.DomainMailboxMax || f.postponedBy[s.Number()] >= sessionMax {
-		f.refuse(s, c.call, wire.CodeLeaseQueueFull, textNotAccepted)
+		f.replyError(s, c.call, wire.CodeLeaseQueueFull, textNotAccepted)
 		c.end()
 		return
 	}
@@ -84,6 +84,6 @@ func (d *Domain) serveOrders(f *family) {
 func (f *family) refusePostponed() {
 	for f.postponed.Len() > 0 {
 		w := f.popPostponed()
-		f.refuse(w.session, w.call, wire.CodeLeaseTimeout, wire.TextInventoryUnavailable)
+		f.replyError(w.session, w.call, wire.CodeLeaseTimeout, wire.TextInventoryUnavailable)
 	}
 }

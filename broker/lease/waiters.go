@@ -100,7 +100,7 @@ func (f *family) enqueue(p peer.Session, call peer.Call, l *lease, owner []byte,
 // join is L-24.
 func (f *family) join(w *waiter, call peer.Call) {
 	if !w.attach(call, f.limits.LeaseWaiterLabelsMax) {
-		f.refuse(w.session.peer, call, wire.CodeLeaseBadRequest, textTooManyJoined)
+		f.replyError(w.session.peer, call, wire.CodeLeaseBadRequest, textTooManyJoined)
 		return
 	}
 	if !f.wait(call, w, wire.LeaseGrantKindAlreadyQueued) {

@@ -20,7 +20,7 @@ func (l *lease) placeholder() bool { return l.holder == &earlierHolder }
 func (f *family) acquireWithheld(p peer.Session, call peer.Call, text string, owner []byte, ttl uint64, wait uint32, at moment) {
 	h := f.horizon
 	if wait == 0 {
-		f.refuse(p, call, wire.CodeLeaseQueueFull, textWithheld(h.until.Sub(at.now)))
+		f.replyError(p, call, wire.CodeLeaseQueueFull, textWithheld(h.until.Sub(at.now)))
 		return
 	}
 	l := h.lines[text]

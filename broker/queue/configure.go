@@ -29,7 +29,7 @@ func (d *Domain) Configure(s peer.Session, call peer.Call, r pattern.Route, view
 		f.Serve(now)
 		batch, v := f.configure(r, &req)
 		if v.code != 0 {
-			f.Decline(s, call, v.code, v.text)
+			f.ReplyError(s, call, v.code, v.text)
 			return
 		}
 		request := f.Hold(s, call)

@@ -120,7 +120,7 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	if len(corrupt) > 0 {
 		f.Do(func() { f.buryCorrupt(corrupt) })
 		if len(corrupt) == len(taken) && !r.terms.has(endsWithSettle) {
-			f.DeclineCorrupt(r.client.session, r.call, corrupt[0].message.name()+", which became a dead letter,")
+			f.ReplyCorrupt(r.client.session, r.call, corrupt[0].message.name()+", which became a dead letter,")
 			deliveries.Put(d)
 			return
 		}

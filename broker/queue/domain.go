@@ -167,9 +167,9 @@ func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wir
 		case m.state.waits(), req.Force && m.state != dead:
 			f.removeFor(f.Hold(s, call), m, ending{state: wire.QueueJobStateCancelled})
 		case m.state == dead:
-			f.Decline(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
+			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
 		default:
-			f.Decline(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
+			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
 		}
 	})
 }

@@ -58,7 +58,7 @@ func (f *family) lookUp(r pattern.Route, id uint64, removed bool) (whole wire.Qu
 // answerRecord replies to a GET or a WAIT, whose replies have the same layout.
 func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
 	if err != nil {
-		f.DeclineCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
+		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
 	}
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
@@ -82,7 +82,7 @@ func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		case m == nil || m.erased || m.state == dead && !m.reviving || req.Wait == 0:
 			f.get(s, call, r.Clone(), req.MessageID)
 		case int64(len(c.waiters)) >= f.Limits.QueueJobWaitsPerSessionMax:
-			f.Decline(s, call, wire.CodeQueueFull, "queue_job_waits_per_session_max is reached")
+			f.ReplyError(s, call, wire.CodeQueueFull, "queue_job_waits_per_session_max is reached")
 		default:
 			w := &waiter{client: c, call: s.Park(s.Hold(call)), message: m}
 			w.at = now.Add(domain.Ms(int64(req.Wait)))
@@ -141,7 +141,7 @@ func (f *family) cancelWaiter(c *client, label uint64) bool {
 	}
 	w := c.waiters[at]
 	f.dropWaiter(w)
-	f.Decline(c.session, w.call, wire.CodeRequestCancelled, wire.TextCancelled)
+	f.ReplyError(c.session, w.call, wire.CodeRequestCancelled, wire.TextCancelled)
 	return true
 }
 
@@ -152,7 +152,7 @@ func (d *Domain) Progress(s peer.Session, call peer.Call, r pattern.Route, req w
 		switch m := f.present(s, call, r, req.MessageID); {
 		case m == nil:
 		case !m.heldBy(s, req.Token, now):
-			f.Decline(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
 		default:
 			f.progress[m] = string(req.Progress)
 			s.Reply(call, domain.Success)

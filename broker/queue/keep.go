@@ -20,7 +20,7 @@ func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.
 			return
 		}
 		if !m.heldBy(s, req.Token, now) {
-			f.Decline(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
 			return
 		}
 		granted := seconds(req.Reservation)
@@ -50,7 +50,7 @@ func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.D
 		return
 	}
 	if reason := f.Store.Refusal(store.Removing); reason != "" {
-		f.Decline(s, call, wire.CodeQueueFull, reason)
+		f.ReplyError(s, call, wire.CodeQueueFull, reason)
 		return
 	}
 	f.renew(s, m, now.Add(granted))

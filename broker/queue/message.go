@@ -274,7 +274,7 @@ func (f *family) present(s peer.Session, call peer.Call, r pattern.Route, id uin
 }
 
 func (f *family) notFound(s peer.Session, call peer.Call) {
-	f.Decline(s, call, wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
+	f.ReplyError(s, call, wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 }
 
 // reserved returns the message of a reservation, or answers why there is none (queue.md section 4, Q-21).
@@ -282,7 +282,7 @@ func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, t
 	f.Serve(now)
 	q, known := f.queues.Get(r.Path())
 	if !known {
-		f.Decline(s, call, wire.CodeQueueNotFound, wire.TextQueueNotFound)
+		f.ReplyError(s, call, wire.CodeQueueNotFound, wire.TextQueueNotFound)
 		return nil
 	}
 	switch m, _ := q.messages.Get(id); {
@@ -291,9 +291,9 @@ func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, t
 	case m.state >= completing:
 		f.AfterFlush(s, call, func(call peer.Call) { f.notFound(s, call) }) // ST-04
 	case m.state != reserved || m.at <= now:
-		f.Decline(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+		f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
 	case m.token != token:
-		f.Decline(s, call, wire.CodeQueueInvalidToken, wire.TextInvalidToken)
+		f.ReplyError(s, call, wire.CodeQueueInvalidToken, wire.TextInvalidToken)
 	default:
 		return m
 	}

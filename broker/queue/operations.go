@@ -89,7 +89,7 @@ func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
 	if err == nil {
 		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
 	} else if request.Take() {
-		f.Decline(request.Session, request.Call, wire.CodeQueueBackendError,
+		f.ReplyError(request.Session, request.Call, wire.CodeQueueBackendError,
 			domain.TextCorrupt("a record of the queue"))
 	}
 }

@@ -31,7 +31,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, req wire.
 			var p page
 			f.Do(func() { p = q.page(&req) })
 			if reply, corrupt := p.read(); corrupt != nil {
-				f.DeclineCorrupt(s, call, corrupt.name())
+				f.ReplyCorrupt(s, call, corrupt.name())
 			} else {
 				s.Reply(call, reply)
 			}
@@ -158,11 +158,11 @@ func (f *family) answerBody(s peer.Session, call peer.Call, m *message, d *detai
 	}
 	switch files, fetchable := f.FilesFor(s, files); {
 	case err != nil:
-		f.DeclineCorrupt(s, call, m.name())
+		f.ReplyCorrupt(s, call, m.name())
 	case !found:
 		f.notFound(s, call)
 	case !fetchable:
-		f.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	default:
 		list := domain.ListFiles[wire.QueueFile](nil, 0, files)
 		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:m.size], Files: list, HasFiles: files.Any()}))

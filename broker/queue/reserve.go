@@ -76,9 +76,9 @@ func (f *family) examine(r *request) {
 	s, sel := r.client.session, r.filed.Selector
 	switch {
 	case r.routed() && f.matching(sel.Masks()) > f.Limits.QueueWildcardQueuesMax:
-		f.Decline(s, r.call, wire.CodeQueueBadRequest, "the selector matches more than queue_wildcard_queues_max queues")
+		f.ReplyError(s, r.call, wire.CodeQueueBadRequest, "the selector matches more than queue_wildcard_queues_max queues")
 	case f.credit(r.client) == 0:
-		f.Decline(s, r.call, wire.CodeQueueFull, "queue_reservations_per_session_max is reached")
+		f.ReplyError(s, r.call, wire.CodeQueueFull, "queue_reservations_per_session_max is reached")
 	default:
 		if answered := f.grant(r, nil); !answered {
 			f.await(r)
@@ -93,9 +93,9 @@ func (f *family) await(r *request) {
 	case r.wait == 0:
 		s.Reply(r.call, r.emptyReply(0))
 	case int64(len(r.client.parked)) >= f.Limits.QueueParkedPerSessionMax:
-		f.Decline(s, r.call, wire.CodeQueueFull, "queue_parked_per_session_max is reached")
+		f.ReplyError(s, r.call, wire.CodeQueueFull, "queue_parked_per_session_max is reached")
 	case f.parkedOn[sel.Path()] >= f.Limits.QueueWaitersPerQueueMax:
-		f.Decline(s, r.call, wire.CodeQueueFull, "queue_waiters_per_queue_max is reached")
+		f.ReplyError(s, r.call, wire.CodeQueueFull, "queue_waiters_per_queue_max is reached")
 	default:
 		f.park(r)
 	}
@@ -258,7 +258,7 @@ func (r *request) expire(f *family) {
 		r.client.session.Reply(r.call, r.emptyReply(f.parkedFor(r)))
 	} else if r.awaitsStore() {
 		f.withdraw(r)
-		f.Decline(r.client.session, r.call, wire.CodeQueueFull, domain.TextStoreLate)
+		f.ReplyError(r.client.session, r.call, wire.CodeQueueFull, domain.TextStoreLate)
 	}
 }
 
@@ -274,6 +274,6 @@ func (f *family) cancel(c *client, label uint64) bool {
 	} else {
 		return false
 	}
-	f.Decline(c.session, r.call, wire.CodeRequestCancelled, wire.TextCancelled)
+	f.ReplyError(c.session, r.call, wire.CodeRequestCancelled, wire.TextCancelled)
 	return true
 }

@@ -31,7 +31,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		err = jobErr
 	}
 	if err != nil {
-		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
 		return
 	}
 	d.send(s, call, r, []Job{job}, req.Files, key, d.syncWithin(req.Buffered))
@@ -49,7 +49,7 @@ func (d *Domain) EnqueueBatch(s peer.Session, call peer.Call, r pattern.Route, r
 		jobs, err = appendJobs(nil, r, req.Entries)
 	}
 	if err != nil {
-		d.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
 		return
 	}
 	d.send(s, call, r, jobs, req.Files, key, d.syncWithin(req.Buffered))
@@ -96,7 +96,7 @@ func (d *Domain) syncWithin(buffered bool) time.Duration {
 // send executes an ENQUEUE or ENQUEUE_BATCH.
 func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key keyUse, within time.Duration) {
 	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(wire.AccessWrite, r) {
-		d.Refuse(s, call, "", wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		d.ReplyDispatchError(s, call, wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return
 	}
 	files, code, text := domain.ParseFiles(list.Owned(), len(jobs))
@@ -106,14 +106,14 @@ func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Jo
 		}
 	}
 	if code != 0 {
-		d.Refuse(s, call, "", code, text)
+		d.ReplyDispatchError(s, call, code, text)
 		return
 	}
 	d.Execute(s, call, store.Adding, len(r.Text())+valueBytes(jobs), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		switch v := f.check(r, jobs, key); {
 		case v.code != 0:
-			f.Decline(s, call, v.code, v.text)
+			f.ReplyError(s, call, v.code, v.text)
 		case v.duplicate:
 			f.answerDuplicate(s, call, v, within)
 		default: // only now, because the files of a duplicate may have gone with its original

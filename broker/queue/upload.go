@@ -13,11 +13,11 @@ import (
 // sendUploaded executes an ENQUEUE_BATCH whose entries are in an upload.
 func (d *Domain) sendUploaded(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueBatchRequestView, key keyUse) {
 	if req.Entries.Len() > 0 {
-		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, "a batch with an upload must have no entries of its own")
+		d.ReplyDispatchError(s, call, wire.CodeAttachmentBadRequest, "a batch with an upload must have no entries of its own")
 		return
 	}
 	if reason := d.Store.Refusal(store.Reading); reason != "" {
-		d.Refuse(s, call, "", wire.CodeQueueFull, reason)
+		d.ReplyDispatchError(s, call, wire.CodeQueueFull, reason)
 		return
 	}
 	end := d.BeginUpload(s.Family())
@@ -33,7 +33,7 @@ func (d *Domain) sendUploaded(s peer.Session, call peer.Call, r pattern.Route, r
 		if v, _ := f.checkKey(r, key); v.duplicate {
 			f.answerDuplicate(s, call, v, within)
 		} else {
-			f.Decline(s, call, code, text)
+			f.ReplyError(s, call, code, text)
 		}
 	})
 }

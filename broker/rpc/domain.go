@@ -95,7 +95,7 @@ func (d *Domain) execute(s peer.Session, command func(*family)) {
 // Refuse counts and answers a 300 or 301 that is not executed.
 func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code, text string) {
 	d.requests.Requested(call.Type)
-	d.requests.Refuse(s, call, code, text)
+	d.requests.ReplyError(s, call, code, text)
 }
 
 // RefuseCall counts and answers a call that is not executed. One without an id cannot be answered (W-07).

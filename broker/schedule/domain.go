@@ -58,18 +58,18 @@ func (d *Domain) CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCr
 	for e := range req.Entries.All() {
 		r, err := route.Schedule.ParseRoute(string(e.Route))
 		if err != nil {
-			d.Refuse(s, call, "", wire.CodeScheduleParseError, err.Error())
+			d.ReplyDispatchError(s, call, wire.CodeScheduleParseError, err.Error())
 			return
 		}
 		denied = denied || !s.AuthorizeRoute(wire.AccessWrite, r)
 	}
 	switch {
 	case denied:
-		d.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		d.ReplyDispatchError(s, call, wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 	case beyondBound != nil:
-		d.RefuseBound(s, call, beyondBound)
+		d.ReplyDispatchLimitError(s, call, beyondBound)
 	case req.Entries.Len() == 0:
-		d.Reject(s, call, wire.CodeScheduleParseError, "the batch is empty")
+		d.CountAndReplyError(s, call, wire.CodeScheduleParseError, "the batch is empty")
 	default:
 		d.create(s, call, req.Entries.Owned())
 	}
@@ -83,7 +83,7 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 			code, err = wire.CodeScheduleParseError, errors.New("a route occurs twice in the batch")
 		}
 		if err != nil {
-			d.Reject(s, call, code, err.Error())
+			d.CountAndReplyError(s, call, code, err.Error())
 			return
 		}
 		changes[def.route.Path()], bytes = &change{def}, bytes+def.size()
@@ -92,7 +92,7 @@ func (d *Domain) create(s peer.Session, call peer.Call, entries []wire.ScheduleE
 	d.Execute(s, call, store.Adding, bytes, func(f *family, _ clock.Instant) {
 		for path := range changes {
 			if f.latest(path).hasQueue() { // the client may not know of queues, and would turn jobs into live pushes
-				f.Decline(s, call, wire.CodeScheduleInvalidTarget,
+				f.ReplyError(s, call, wire.CodeScheduleInvalidTarget,
 					"the schedule has a queue, which create would remove; use define, or cancel it first")
 				return
 			}
@@ -109,7 +109,7 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 	req := view.Owned()
 	t, err := targetOf(&req)
 	if err != nil {
-		d.Reject(s, call, wire.CodeScheduleInvalidTarget, err.Error())
+		d.CountAndReplyError(s, call, wire.CodeScheduleInvalidTarget, err.Error())
 		return
 	}
 	level := wire.AccessSend
@@ -117,11 +117,11 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		level = wire.AccessWrite
 	}
 	if t != nil && !s.AuthorizeRoute(level, t.queue) {
-		d.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		d.ReplyDispatchError(s, call, wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 		return
 	}
 	if t != nil && t.options.any() && !d.queues.CanControl() {
-		d.Refuse(s, call, "", wire.CodeScheduleBackendError, queue.TextOldFormat)
+		d.ReplyDispatchError(s, call, wire.CodeScheduleBackendError, queue.TextOldFormat)
 		return
 	}
 	e := wire.ScheduleEntry{Route: req.Route, Payload: req.Payload}
@@ -129,12 +129,12 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		e.Mode = wire.ScheduleDeliveryModeSingle
 	}
 	if e.Cron, err = cron.WithZone(req.Cron, req.TimeZone); err != nil {
-		d.Reject(s, call, wire.CodeScheduleInvalidCron, "cron: "+err.Error())
+		d.CountAndReplyError(s, call, wire.CodeScheduleInvalidCron, "cron: "+err.Error())
 		return
 	}
 	def, code, err := define(e, t)
 	if err != nil {
-		d.Reject(s, call, code, err.Error())
+		d.CountAndReplyError(s, call, code, err.Error())
 		return
 	}
 	reply := wire.ScheduleDefineReply{Warning: cron.Warning(e.Cron)}

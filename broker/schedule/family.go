@@ -65,7 +65,7 @@ func (f *family) store(s peer.Session, call peer.Call, changes map[string]*chang
 	}
 	// Beyond a limit that was lowered, changes that need no more room go on.
 	if count > max(f.count, f.Limits.SchedulesPerFamilyMax) || bytes > max(f.bytes, f.Limits.ScheduleFamilyBytesMax) {
-		f.Decline(s, call, wire.CodeScheduleLimit, "schedules_per_family_max or schedule_family_bytes_max is reached")
+		f.ReplyError(s, call, wire.CodeScheduleLimit, "schedules_per_family_max or schedule_family_bytes_max is reached")
 		return
 	}
 	f.count, f.bytes = count, bytes

@@ -133,20 +133,20 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 	w := &write{route: r.Clone(), records: make([]record, 0, req.Records.Len()), expected: req.ExpectedOffset, hasExpected: req.HasExpectedOffset}
 	files, code, text := domain.ParseFiles(req.Files.Owned(), req.Records.Len())
 	if code != 0 {
-		d.Reject(s, call, code, text)
+		d.CountAndReplyError(s, call, code, text)
 		return
 	}
 	w.files = files
 	for rec := range req.Records.All() {
 		headers := d.storable(rec.Headers.Owned())
 		if no := d.checkHeaders(headers); no != nil {
-			d.Reject(s, call, no.Code, no.Text)
+			d.CountAndReplyError(s, call, no.Code, no.Text)
 			return
 		}
 		w.add(newRecord(rec.Discriminator, rec.Metadata, rec.Body, files.Of(len(w.records)), headers...))
 	}
 	if no := w.checkSize(d.Limits); no != nil {
-		d.Reject(s, call, no.Code, no.Text)
+		d.CountAndReplyError(s, call, no.Code, no.Text)
 		return
 	}
 	need := store.Adding
@@ -169,7 +169,7 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 
 func (f *family) appendBatch(s peer.Session, call peer.Call, w *write, r *resource, sync bool) {
 	if no := f.checkWrite(w, r, 0, &usage{}); no != nil {
-		f.afterWrites(r, s, call, func(call peer.Call) { f.Decline(s, call, no.Code, no.Text) }, nil)
+		f.afterWrites(r, s, call, func(call peer.Call) { f.ReplyError(s, call, no.Code, no.Text) }, nil)
 		return
 	}
 	batch := make(store.Batch, 0, len(w.records)+commitOps)
@@ -183,7 +183,7 @@ func (f *family) appendBatch(s peer.Session, call peer.Call, w *write, r *resour
 		reason = cmp.Or(f.Store.Recheck(store.Adding), reason)
 	}
 	if reason != "" {
-		f.Decline(s, call, wire.CodeStreamBusy, reason)
+		f.ReplyError(s, call, wire.CodeStreamBusy, reason)
 		return
 	}
 	hold, ok := f.HoldFiles(s, call, w.files...)

@@ -21,7 +21,7 @@ func (d *Domain) Delete(s peer.Session, call peer.Call, route pattern.Route, req
 			}
 			switch {
 			case r != nil && r.session != nil:
-				f.Decline(s, call, wire.CodeStreamSessionAlreadyActive, textOccupied)
+				f.ReplyError(s, call, wire.CodeStreamSessionAlreadyActive, textOccupied)
 			case r != nil && r.exists():
 				f.delete(r, f.Hold(s, call))
 			case f.deleting > 0 || f.settings.of(route.Path()).any(): // another request's removal may not be durable yet

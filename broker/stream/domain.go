@@ -70,7 +70,7 @@ func (d *Domain) use(s peer.Session, call peer.Call, need store.Need, id uint64,
 	d.Execute(s, call, need, bytes, func(f *family, now clock.Instant) {
 		a := f.sessions[s.Number()][id]
 		if a == nil || a.idleAt <= now {
-			d.Decline(s, call, wire.CodeStreamSessionNotFound, "the session has no such append session")
+			d.ReplyError(s, call, wire.CodeStreamSessionNotFound, "the session has no such append session")
 			return
 		}
 		a.idleAt = now.Add(domain.Ms(d.Limits.StreamSessionIdleMs))
@@ -82,12 +82,12 @@ func (d *Domain) use(s peer.Session, call peer.Call, need store.Need, id uint64,
 func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendRequestView) {
 	files, code, text := domain.ParseFiles(req.Files.Owned(), 1)
 	if code != 0 {
-		d.Reject(s, call, code, text)
+		d.CountAndReplyError(s, call, code, text)
 		return
 	}
 	headers := d.storable(req.Headers.Owned())
 	if no := d.checkHeaders(headers); no != nil {
-		d.Reject(s, call, no.Code, no.Text)
+		d.CountAndReplyError(s, call, no.Code, no.Text)
 		return
 	}
 	value := newRecord(req.Discriminator, req.Metadata, req.Body, files.Of(0), headers...)

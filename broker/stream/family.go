@@ -105,7 +105,7 @@ func (f *family) open(s peer.Session, call peer.Call, route pattern.Route, r *re
 		reason = f.noSlot(usageOf(route))
 	}
 	if reason != "" {
-		f.Decline(s, call, wire.CodeStreamBusy, reason)
+		f.ReplyError(s, call, wire.CodeStreamBusy, reason)
 		return
 	}
 	if r == nil {
@@ -153,17 +153,17 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 	hold, code, text := domain.HoldItems(f.Store, rec.files())
 	switch s, problem := a.session, rec.checkFiles(route); {
 	case expected != a.next:
-		f.Decline(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
+		f.ReplyError(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
 	case !rec.fitsReply(route):
-		f.Decline(s, call, wire.CodeStreamRecordTooLarge, rec.textTooLarge())
+		f.ReplyError(s, call, wire.CodeStreamRecordTooLarge, rec.textTooLarge())
 	case problem != "":
-		f.Decline(s, call, wire.CodeAttachmentBadRequest, problem)
+		f.ReplyError(s, call, wire.CodeAttachmentBadRequest, problem)
 	case code != 0:
-		f.Decline(s, call, code, text)
+		f.ReplyError(s, call, code, text)
 	case int64(len(a.records)) >= f.Limits.StreamBatchEventsMax || int64(a.bytes+rec.size()) > f.Limits.StreamBatchBytesMax:
-		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textCommitTooLarge)
+		f.ReplyError(s, call, wire.CodeStreamRecordTooLarge, textCommitTooLarge)
 	case !f.domain.bytes.Take(f.Number, charge):
-		f.Decline(s, call, wire.CodeStreamBusy, "open append sessions have reached stream_batch_total_bytes_max")
+		f.ReplyError(s, call, wire.CodeStreamBusy, "open append sessions have reached stream_batch_total_bytes_max")
 	default:
 		a.records.Set(store.StreamRecords.At(f.Number, route.Path(), a.next), rec)
 		a.next, a.bytes, a.charged = a.next+1, a.bytes+rec.size(), a.charged+charge
@@ -178,7 +178,7 @@ var committed = domain.Encode(&wire.StreamCommitReply{})
 
 func (f *family) commit(a *appender, call peer.Call, sync bool) {
 	if reason := f.Store.NoRoom(a.records); reason != "" {
-		f.Decline(a.session, call, wire.CodeStreamBusy, reason)
+		f.ReplyError(a.session, call, wire.CodeStreamBusy, reason)
 		return
 	}
 	if len(a.records) == 0 {

@@ -59,7 +59,7 @@ func (d *Domain) Fetch(s peer.Session, call peer.Call, sel pattern.Selector, req
 	}
 	d.Execute(s, call, store.Reading, len(req.Selector)+len(req.Filter), func(f *family, now clock.Instant) {
 		if req.HasDataID && req.DataID != f.Store.DataID() {
-			f.Decline(s, call, wire.CodeStreamLogReplaced, fmt.Sprintf(
+			f.ReplyError(s, call, wire.CodeStreamLogReplaced, fmt.Sprintf(
 				"the data was restored or replaced: the position belongs to data %d, and the broker has data %d", req.DataID, f.Store.DataID()))
 			return
 		}
@@ -74,7 +74,7 @@ func (f *family) fetch(q *fetch) {
 			filterBytes: q.filter, fetch: q, typed: q.session.Wants(wire.CapStreamControl)}
 		readable := p.locate(f, known)
 		if p.end < q.knownEnd {
-			f.Decline(q.session, q.call, wire.CodeStreamLogReplaced, fmt.Sprintf(
+			f.ReplyError(q.session, q.call, wire.CodeStreamLogReplaced, fmt.Sprintf(
 				"the log has gone back, as after a restore: it ends at %d, and had reached %d", p.end, q.knownEnd))
 			return
 		}
@@ -102,13 +102,13 @@ func (p *page) answerFetch(call peer.Call) {
 	switch filled := p.fill(q.session, call); {
 	case !filled:
 	case q.failOnRemoved && p.removed > 0:
-		f.Decline(q.session, call, wire.CodeStreamRecordsRemoved, fmt.Sprintf(
+		f.ReplyError(q.session, call, wire.CodeStreamRecordsRemoved, fmt.Sprintf(
 			"%d records were removed before they were read: reading can continue at position %d", p.removed, p.next))
 	case len(p.items) == 0 && p.removed == 0 && p.parkAtEnd(call):
 	default:
 		reply, err := p.fetchReply()
 		if err != nil {
-			f.Decline(q.session, call, wire.CodeStreamBusy, err.Error())
+			f.ReplyError(q.session, call, wire.CodeStreamBusy, err.Error())
 			return
 		}
 		p.value = domain.Append(p.value[:0], reply)

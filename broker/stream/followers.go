@@ -31,10 +31,10 @@ func (f *family) park(q *fetch) {
 	t, session := &f.followers, q.session.Number()
 	switch {
 	case int64(len(t.sessions[session])) >= f.Limits.StreamFollowersPerSessionMax:
-		f.Decline(q.session, q.call, wire.CodeStreamBusy, "stream_followers_per_session_max is reached")
+		f.ReplyError(q.session, q.call, wire.CodeStreamBusy, "stream_followers_per_session_max is reached")
 		return
 	case t.bytes+q.charge() > f.Limits.StreamFollowersBytesMax:
-		f.Decline(q.session, q.call, wire.CodeStreamBusy, "stream_followers_bytes_max is reached")
+		f.ReplyError(q.session, q.call, wire.CodeStreamBusy, "stream_followers_bytes_max is reached")
 		return
 	}
 	if t.index == nil {
@@ -121,7 +121,7 @@ func (f *family) cancelFollower(s peer.Session, call peer.Call) bool {
 	for q := range f.followers.sessions[s.Number()] {
 		if q.call.Label == call.Label {
 			f.followers.remove(q)
-			f.Decline(s, q.call, wire.CodeRequestCancelled, wire.TextCancelled)
+			f.ReplyError(s, q.call, wire.CodeRequestCancelled, wire.TextCancelled)
 			return true
 		}
 	}

@@ -43,7 +43,7 @@ func (f *family) position(
 				position = p.firstSince(sinceMs)
 			}
 			if p.corrupt != nil {
-				f.DeclineCorrupt(s, call, "a record of the stream")
+				f.ReplyCorrupt(s, call, "a record of the stream")
 				return
 			}
 			found(call, position)

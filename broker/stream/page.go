@@ -101,11 +101,11 @@ func (p *page) fill(s peer.Session, call peer.Call) bool {
 	p.reader = s
 	p.gather()
 	if p.unfetchable && p.next == p.from {
-		p.family.Decline(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
+		p.family.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 		return false
 	}
 	if p.corrupt != nil && p.next == p.from {
-		p.family.DeclineCorrupt(s, call, fmt.Sprint("the first record from offset ", p.from, " on"))
+		p.family.ReplyCorrupt(s, call, fmt.Sprint("the first record from offset ", p.from, " on"))
 		return false
 	}
 	m := p.family.domain.metrics

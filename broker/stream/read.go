@@ -50,7 +50,7 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 			if p.axis == global && (req.HasFingerprint || req.HasWatermark) {
 				p.frontier, p.end = req.Watermark, req.Watermark
 				if !req.HasFingerprint || !req.HasWatermark || p.frontier > readable || req.Fingerprint != p.fingerprint() {
-					f.Decline(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
+					f.ReplyError(s, call, wire.CodeStreamInvalidReadBound, "the continuation does not match this family, selector, filter and offset")
 					return
 				}
 			}
@@ -66,7 +66,7 @@ func (d *Domain) keepFilter(s peer.Session, call peer.Call, present bool, value 
 	}
 	clauses, code, text := checkFilter(value)
 	if code != 0 {
-		d.Refuse(s, call, "", code, text)
+		d.ReplyDispatchError(s, call, code, text)
 	} else if clauses > 0 {
 		kept = slices.Clone(value)
 	}
@@ -137,7 +137,7 @@ func (f *filter) holds(discriminator string) bool {
 // reply without the lock, or finds corruption.
 func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, answer func(*family, *resource) func() (domain.Message, error)) {
 	if sel.Masks()[0].Wild&1 != 0 {
-		d.Refuse(s, call, "", wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must not be a wildcard")
+		d.ReplyDispatchError(s, call, wire.CodeStreamInvalidSelector, pattern.WildcardNotAllowed.String()+": the realm must not be a wildcard")
 		return
 	}
 	sel = sel.Clone()
@@ -158,11 +158,11 @@ func (d *Domain) inspect(s peer.Session, call peer.Call, sel pattern.Selector, a
 			f.whenFlushed(s, call, r.next[inResource] > r.readable, func(call peer.Call) {
 				switch m, err := reply(); {
 				case errors.Is(err, domain.ErrUnfetchable):
-					f.Decline(s, call, wire.CodeAttachmentUnsupported, err.Error())
+					f.ReplyError(s, call, wire.CodeAttachmentUnsupported, err.Error())
 				case errors.Is(err, errNoLoan):
-					f.Decline(s, call, wire.CodeStreamBusy, err.Error())
+					f.ReplyError(s, call, wire.CodeStreamBusy, err.Error())
 				case err != nil:
-					f.DeclineCorrupt(s, call, "a record of the stream")
+					f.ReplyCorrupt(s, call, "a record of the stream")
 				default:
 					s.Reply(call, domain.Encode(m))
 				}

@@ -90,7 +90,7 @@ func (t *settings) put(s setting) (former setting) {
 func (d *Domain) SetRetention(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamSetRetentionRequestView) {
 	asked := setting{r.Clone(), time.Duration(req.MaxAge) * time.Second, req.MaxBytes}
 	if problem := asked.exceeds(d.rules.of(r)); problem != "" {
-		d.Reject(s, call, wire.CodeStreamInvalidSetting, problem)
+		d.CountAndReplyError(s, call, wire.CodeStreamInvalidSetting, problem)
 		return
 	}
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, _ clock.Instant) {
@@ -102,7 +102,7 @@ func (d *Domain) SetRetention(s peer.Session, call peer.Call, r pattern.Route, r
 			next.bytes = former.bytes
 		}
 		if reason := f.noRoomFor(next, former); reason != "" {
-			f.Decline(s, call, wire.CodeStreamBusy, reason)
+			f.ReplyError(s, call, wire.CodeStreamBusy, reason)
 			return
 		}
 		batch := f.changeSetting(next)

@@ -196,14 +196,14 @@ func (f *family) lookUp(s peer.Session, call peer.Call, a axis, name string, use
 	stored := p
 	f.Then(func() {
 		if f.readPast(&stored) != nil {
-			f.DeclineCorrupt(s, call, "the offsets of a removed stream")
+			f.ReplyCorrupt(s, call, "the offsets of a removed stream")
 			return
 		}
 		f.Do(func() {
 			if f.finishLookup(&stored) {
 				use(stored)
 			} else {
-				f.Decline(s, call, wire.CodeStreamBusy, textLookupLate)
+				f.ReplyError(s, call, wire.CodeStreamBusy, textLookupLate)
 			}
 		})
 	})
