@@ -818,6 +818,10 @@ bounds:
     {default: 1000000, unit: "idempotency keys with a lifetime", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key with a lifetime",
      because: "Keys that live for days must not use up queue_keys_max."}
+  queue_priority_max:
+    {default: 100, unit: "levels", scope: "priority of a job, above or below 0", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value",
+     because: "Stored priorities have this number added, so it is a part of the data format."}
   queue_group_bytes_max:
     {default: 4096, unit: "bytes", scope: "group of a job", chosen_by: peer, reaction: refuse,
      beyond: "the request's error for a bad value",

@@ -3,6 +3,7 @@ package commit
 import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/kv"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -128,11 +129,7 @@ func (c *commit) queueRoute(text []byte, level wire.AccessLevel) (pattern.Route,
 }
 
 func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
-	level := wire.AccessSend
-	if p.Replace { // it cancels jobs
-		level = wire.AccessWrite
-	}
-	r, rejection := c.queueRoute(p.Route, level)
+	r, rejection := c.queueRoute(p.Route, queue.SendAccess(p.Replace))
 	if rejection != nil {
 		return rejection
 	}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -38,15 +39,29 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 		return Job{}, errors.New("expires_after must be longer than the delay")
 	case e.HasRunAt && d.delayMs > 0:
 		return Job{}, errors.New("run_at cannot be combined with a delay")
-	case e.Replace && e.Unique == "":
-		return Job{}, errors.New("replace needs a unique key")
 	}
-	if err := checkHeaders(e.Headers); err != nil {
+	if err := cmp.Or(CheckReplace(e.Replace, e.Unique), checkHeaders(e.Headers)); err != nil {
 		return Job{}, err
 	}
 	return Job{
 		value: joinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace,
 	}, nil
+}
+
+// CheckReplace rejects the option replace without a unique key, which selects the jobs to cancel.
+func CheckReplace(replace bool, unique string) error {
+	if replace && unique == "" {
+		return errors.New("replace needs a unique key")
+	}
+	return nil
+}
+
+// SendAccess returns the access that sending a job needs. With replace, the job cancels others.
+func SendAccess(replace bool) wire.AccessLevel {
+	if replace {
+		return wire.AccessWrite
+	}
+	return wire.AccessSend
 }
 
 // Controlled reports whether the job has an option that only a domain with CanControl can store.

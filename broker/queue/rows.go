@@ -75,7 +75,7 @@ func flag(set bool) uint64 {
 }
 
 // priorityMax is added to a priority in the store, whose numbers have no sign.
-const priorityMax = 100
+const priorityMax = bounds.QueuePriorityMax
 
 func storedPriority(priority int8) uint64 { return uint64(int(priority) + priorityMax) }
 

@@ -95,7 +95,7 @@ func (d *Domain) syncWithin(buffered bool) time.Duration {
 
 // send executes an ENQUEUE or ENQUEUE_BATCH.
 func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key keyUse, within time.Duration) {
-	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(wire.AccessWrite, r) {
+	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(SendAccess(true), r) {
 		d.ReplyDispatchError(s, call, wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return
 	}

@@ -112,11 +112,7 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		d.CountAndReplyError(s, call, wire.CodeScheduleInvalidTarget, err.Error())
 		return
 	}
-	level := wire.AccessSend
-	if req.Replace { // its jobs cancel others
-		level = wire.AccessWrite
-	}
-	if t != nil && !s.AuthorizeRoute(level, t.queue) {
+	if t != nil && !s.AuthorizeRoute(queue.SendAccess(req.Replace), t.queue) {
 		d.ReplyDispatchError(s, call, wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 		return
 	}

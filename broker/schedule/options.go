@@ -5,6 +5,7 @@ import (
 	"math"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -27,13 +28,10 @@ func optionsOf(req *wire.ScheduleDefineRequest) (jobOptions, error) {
 		keepMs: req.KeepFinished, hasKeep: req.HasKeepFinished, replace: req.Replace, group: req.Group,
 		unique: req.Unique,
 	}
-	switch {
-	case o.any() && !req.HasQueue:
+	if o.any() && !req.HasQueue {
 		return o, errors.New("the options of a job need a queue")
-	case o.replace && o.unique == "":
-		return o, errors.New("replace needs a unique key")
 	}
-	return o, nil
+	return o, queue.CheckReplace(o.replace, o.unique)
 }
 
 func (o jobOptions) any() bool { return o != jobOptions{} }
@@ -65,12 +63,10 @@ func (o jobOptions) describe(info *wire.ScheduleInfo) (bytes int) {
 // front of the carrier.
 const optionsFrame = 64
 
-// The flags of a row. Its priority has priorityMax added, because stored numbers have no sign.
+// The flags of a row. Its priority has queue_priority_max added, since stored numbers have no sign.
 const (
 	hasKeepFlag = 1 << iota
 	replaceFlag
-
-	priorityMax = 100
 )
 
 func (o jobOptions) encode() []byte {
@@ -81,8 +77,8 @@ func (o jobOptions) encode() []byte {
 	if o.replace {
 		flags |= replaceFlag
 	}
-	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.priority+priorityMax), o.expiresMs, o.keepMs, flags,
-		uint64(len(o.group)))
+	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.priority+bounds.QueuePriorityMax), o.expiresMs,
+		o.keepMs, flags, uint64(len(o.group)))
 	return append(append(row, o.group...), o.unique...)
 }
 
@@ -90,16 +86,16 @@ func (o jobOptions) encode() []byte {
 func decodeOptions(value []byte) (o jobOptions, ok bool) {
 	var attempts, priority, flags, groupBytes uint64
 	names, ok := store.ReadNumbers(value, &attempts, &priority, &o.expiresMs, &o.keepMs, &flags, &groupBytes)
-	if !ok || attempts > math.MaxUint32 || priority > 2*priorityMax ||
+	if !ok || attempts > math.MaxUint32 || priority > 2*bounds.QueuePriorityMax ||
 		max(o.expiresMs, o.keepMs) > bounds.QueueKeepMsMax ||
 		flags > hasKeepFlag|replaceFlag || groupBytes > uint64(min(len(names), bounds.QueueGroupBytesMax)) {
 		return o, false
 	}
-	o.maxAttempts, o.priority = uint32(attempts), int32(priority)-priorityMax
+	o.maxAttempts, o.priority = uint32(attempts), int32(priority)-bounds.QueuePriorityMax
 	o.hasKeep, o.replace = flags&hasKeepFlag != 0, flags&replaceFlag != 0
 	o.group, o.unique = string(names[:groupBytes]), string(names[groupBytes:])
-	return o, o.any() && len(o.unique) <= bounds.QueueUniqueBytesMax && (!o.replace || o.unique != "") &&
-		utf8.ValidString(o.group) && utf8.ValidString(o.unique)
+	return o, o.any() && len(o.unique) <= bounds.QueueUniqueBytesMax &&
+		queue.CheckReplace(o.replace, o.unique) == nil && utf8.ValidString(o.group) && utf8.ValidString(o.unique)
 }
 
 // hasOptions is false also for no definition.

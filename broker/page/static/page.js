@@ -1496,7 +1496,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0xc3d62ef408db4ef6n;
+var specFingerprint = 0x81560b14e2053e1cn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

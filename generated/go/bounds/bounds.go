@@ -493,6 +493,8 @@ const (
 	// QueueLongKeysMax: idempotency keys with a lifetime, per family. An operator may change it. Beyond it: 4005 for a new
 	// key with a lifetime.
 	QueueLongKeysMax = 1000000
+	// QueuePriorityMax: levels, per priority of a job, above or below 0. Beyond it: the request's error for a bad value.
+	QueuePriorityMax = 100
 	// QueueGroupBytesMax: bytes, per group of a job. Beyond it: the request's error for a bad value.
 	QueueGroupBytesMax = 4096
 	// QueueUniqueBytesMax: bytes, per unique key of a job. Beyond it: the request's error for a bad value.
@@ -1141,6 +1143,7 @@ var All = []Bound{
 	{Name: "queue_keys_max", Default: QueueKeysMax, Least: 1, Unit: "idempotency keys", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key", Because: "A key that is forgotten early would let a duplicate in."},
 	{Name: "queue_key_lifetime_secs_max", Default: QueueKeyLifetimeSecsMax, Least: 1, Unit: "s", Scope: "lifetime that a send names for its idempotency key", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006; the limit can only be lowered", Because: "A key occupies memory for its whole lifetime."},
 	{Name: "queue_long_keys_max", Default: QueueLongKeysMax, Least: 1, Unit: "idempotency keys with a lifetime", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key with a lifetime", Because: "Keys that live for days must not use up queue_keys_max."},
+	{Name: "queue_priority_max", Default: QueuePriorityMax, Unit: "levels", Scope: "priority of a job, above or below 0", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "Stored priorities have this number added, so it is a part of the data format."},
 	{Name: "queue_group_bytes_max", Default: QueueGroupBytesMax, Unit: "bytes", Scope: "group of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A route can name a group."},
 	{Name: "queue_unique_bytes_max", Default: QueueUniqueBytesMax, Unit: "bytes", Scope: "unique key of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."},

@@ -88,8 +88,8 @@ type QueueEntry struct {
 	// unset, and zero selects it.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+	// the capability job_control.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
 	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -693,8 +693,8 @@ type ScheduleInfo struct {
 	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+	// the capability job_control.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
 	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -854,8 +854,8 @@ type SendOptions struct {
 	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
 	KeyLifetime time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+	// the capability job_control.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
 	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -984,8 +984,8 @@ type QueueSubmitOptions struct {
 	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
 	KeyLifetime time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+	// the capability job_control.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
 	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -1862,8 +1862,8 @@ type DefineOptions struct {
 	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	ExpiresAfter time.Duration
 	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-	// job_control.
+	// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+	// the capability job_control.
 	Priority int32
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
 	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the

@@ -330,8 +330,8 @@ func (v *CommitPartStreamControlView) read(r *codec.Reader) {
 type CommitPartJobControl struct {
 	// The item, from 0.
 	Index uint32
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -396,7 +396,7 @@ func (m *CommitPartJobControl) write(w *codec.Writer) {
 	w.Bool(m.HasPriority)
 	if m.HasPriority {
 		w.I32(m.Priority)
-		w.SignedRange(&fieldCommitPartJobControl_Priority, int64(m.Priority), -100, 100)
+		w.SignedRange(&fieldCommitPartJobControl_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
 	w.Bool(m.HasGroup)
 	if m.HasGroup {
@@ -504,7 +504,7 @@ func (v *CommitPartJobControlView) read(r *codec.Reader) {
 	v.Index = r.U32(&fieldCommitPartJobControl_Index)
 	if v.HasPriority = r.Bool(&fieldCommitPartJobControl_Priority); v.HasPriority {
 		v.Priority = r.I32(&fieldCommitPartJobControl_Priority)
-		r.SignedRange(&fieldCommitPartJobControl_Priority, int64(v.Priority), -100, 100)
+		r.SignedRange(&fieldCommitPartJobControl_Priority, int64(v.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if v.HasGroup = r.Bool(&fieldCommitPartJobControl_Group); v.HasGroup {
 		v.Group = r.String(&fieldCommitPartJobControl_Group, bounds.QueueGroupBytesMax)
@@ -991,8 +991,8 @@ type CommitPartSend struct {
 	// HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority and only in the carrier of a list.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority and only in the carrier of a list.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max

@@ -39,7 +39,7 @@ var (
 var (
 	valueCommitPartJobControl                      = codec.Field{Name: "commit.part_job_control"}
 	fieldCommitPartJobControl_Index                = codec.Field{Name: "commit.part_job_control.index"}
-	fieldCommitPartJobControl_Priority             = codec.Field{Name: "commit.part_job_control.priority"}
+	fieldCommitPartJobControl_Priority             = codec.Field{Name: "commit.part_job_control.priority", Bound: "queue_priority_max"}
 	fieldCommitPartJobControl_Group                = codec.Field{Name: "commit.part_job_control.group", Bound: "queue_group_bytes_max"}
 	fieldCommitPartJobControl_Unique               = codec.Field{Name: "commit.part_job_control.unique", Bound: "queue_unique_bytes_max"}
 	fieldCommitPartJobControl_Replace              = codec.Field{Name: "commit.part_job_control.replace"}

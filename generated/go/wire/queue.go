@@ -408,8 +408,8 @@ type QueueEntry struct {
 	// HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority and only in the carrier of a list.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority and only in the carrier of a list.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -1428,8 +1428,8 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 type QueueEntryJobControl struct {
 	// The item, from 0.
 	Index uint32
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -1487,7 +1487,7 @@ func (m *QueueEntryJobControl) write(w *codec.Writer) {
 	w.Bool(m.HasPriority)
 	if m.HasPriority {
 		w.I32(m.Priority)
-		w.SignedRange(&fieldQueueEntryJobControl_Priority, int64(m.Priority), -100, 100)
+		w.SignedRange(&fieldQueueEntryJobControl_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
 	w.Bool(m.HasGroup)
 	if m.HasGroup {
@@ -1579,7 +1579,7 @@ func (v *QueueEntryJobControlView) read(r *codec.Reader) {
 	v.Index = r.U32(&fieldQueueEntryJobControl_Index)
 	if v.HasPriority = r.Bool(&fieldQueueEntryJobControl_Priority); v.HasPriority {
 		v.Priority = r.I32(&fieldQueueEntryJobControl_Priority)
-		r.SignedRange(&fieldQueueEntryJobControl_Priority, int64(v.Priority), -100, 100)
+		r.SignedRange(&fieldQueueEntryJobControl_Priority, int64(v.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if v.HasGroup = r.Bool(&fieldQueueEntryJobControl_Group); v.HasGroup {
 		v.Group = r.String(&fieldQueueEntryJobControl_Group, bounds.QueueGroupBytesMax)
@@ -1875,8 +1875,8 @@ type QueueEnqueueRequest struct {
 	// queue_key_lifetime_secs_max, on the wire only with HasKeyLifetime.
 	KeyLifetime    uint64
 	HasKeyLifetime bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -2007,7 +2007,7 @@ func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	}
 	if m.HasPriority {
 		w.I32(m.Priority)
-		w.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(m.Priority), -100, 100)
+		w.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasGroup)
@@ -2218,7 +2218,7 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	}
 	if v.HasPriority {
 		v.Priority = r.I32(&fieldQueueEnqueueRequest_Priority)
-		r.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(v.Priority), -100, 100)
+		r.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(v.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if r.More() {
 		v.HasGroup = r.Bool(&fieldQueueEnqueueRequest_Group)

@@ -132,7 +132,7 @@ var (
 var (
 	valueQueueEntryJobControl                      = codec.Field{Name: "queue.entry_job_control"}
 	fieldQueueEntryJobControl_Index                = codec.Field{Name: "queue.entry_job_control.index"}
-	fieldQueueEntryJobControl_Priority             = codec.Field{Name: "queue.entry_job_control.priority"}
+	fieldQueueEntryJobControl_Priority             = codec.Field{Name: "queue.entry_job_control.priority", Bound: "queue_priority_max"}
 	fieldQueueEntryJobControl_Group                = codec.Field{Name: "queue.entry_job_control.group", Bound: "queue_group_bytes_max"}
 	fieldQueueEntryJobControl_Unique               = codec.Field{Name: "queue.entry_job_control.unique", Bound: "queue_unique_bytes_max"}
 	fieldQueueEntryJobControl_Replace              = codec.Field{Name: "queue.entry_job_control.replace"}
@@ -179,7 +179,7 @@ var (
 	fieldQueueEnqueueRequest_Buffered             = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_Files                = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_KeyLifetime          = codec.Field{Name: "queue.enqueue.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Priority             = codec.Field{Name: "queue.enqueue.priority", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Priority             = codec.Field{Name: "queue.enqueue.priority", Bound: "queue_priority_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_Group                = codec.Field{Name: "queue.enqueue.group", Bound: "queue_group_bytes_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_Unique               = codec.Field{Name: "queue.enqueue.unique", Bound: "queue_unique_bytes_max", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_Replace              = codec.Field{Name: "queue.enqueue.replace", Clause: rulesQueueEnqueueRequest}

@@ -179,8 +179,8 @@ type ScheduleInfo struct {
 	// queue_keep_ms_max, on the wire only with HasExpiresAfter and only in the carrier of a list.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority and only in the carrier of a list.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority and only in the carrier of a list.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -340,8 +340,8 @@ type ScheduleInfoJobControl struct {
 	// queue_keep_ms_max, on the wire only with HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -400,7 +400,7 @@ func (m *ScheduleInfoJobControl) write(w *codec.Writer) {
 	w.Bool(m.HasPriority)
 	if m.HasPriority {
 		w.I32(m.Priority)
-		w.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(m.Priority), -100, 100)
+		w.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
 	w.Bool(m.HasGroup)
 	if m.HasGroup {
@@ -483,7 +483,7 @@ func (v *ScheduleInfoJobControlView) read(r *codec.Reader) {
 	}
 	if v.HasPriority = r.Bool(&fieldScheduleInfoJobControl_Priority); v.HasPriority {
 		v.Priority = r.I32(&fieldScheduleInfoJobControl_Priority)
-		r.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(v.Priority), -100, 100)
+		r.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(v.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if v.HasGroup = r.Bool(&fieldScheduleInfoJobControl_Group); v.HasGroup {
 		v.Group = r.String(&fieldScheduleInfoJobControl_Group, bounds.QueueGroupBytesMax)
@@ -1492,8 +1492,8 @@ type ScheduleDefineRequest struct {
 	// queue_keep_ms_max, on the wire only with HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
-	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
-	// the wire only with HasPriority.
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+	// queue_priority_max, on the wire only with HasPriority.
 	Priority    int32
 	HasPriority bool
 	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
@@ -1577,7 +1577,7 @@ func (m *ScheduleDefineRequest) write(w *codec.Writer) {
 	}
 	if m.HasPriority {
 		w.I32(m.Priority)
-		w.SignedRange(&fieldScheduleDefineRequest_Priority, int64(m.Priority), -100, 100)
+		w.SignedRange(&fieldScheduleDefineRequest_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
 		w.Bool(m.HasGroup)
@@ -1712,7 +1712,7 @@ func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
 	}
 	if v.HasPriority {
 		v.Priority = r.I32(&fieldScheduleDefineRequest_Priority)
-		r.SignedRange(&fieldScheduleDefineRequest_Priority, int64(v.Priority), -100, 100)
+		r.SignedRange(&fieldScheduleDefineRequest_Priority, int64(v.Priority), -100, bounds.QueuePriorityMax)
 	}
 	if r.More() {
 		v.HasGroup = r.Bool(&fieldScheduleDefineRequest_Group)

@@ -33,7 +33,7 @@ var (
 	fieldScheduleInfoJobControl_Index        = codec.Field{Name: "schedule.info_job_control.index"}
 	fieldScheduleInfoJobControl_MaxAttempts  = codec.Field{Name: "schedule.info_job_control.max_attempts"}
 	fieldScheduleInfoJobControl_ExpiresAfter = codec.Field{Name: "schedule.info_job_control.expires_after", Bound: "queue_keep_ms_max"}
-	fieldScheduleInfoJobControl_Priority     = codec.Field{Name: "schedule.info_job_control.priority"}
+	fieldScheduleInfoJobControl_Priority     = codec.Field{Name: "schedule.info_job_control.priority", Bound: "queue_priority_max"}
 	fieldScheduleInfoJobControl_Group        = codec.Field{Name: "schedule.info_job_control.group", Bound: "queue_group_bytes_max"}
 	fieldScheduleInfoJobControl_Unique       = codec.Field{Name: "schedule.info_job_control.unique", Bound: "queue_unique_bytes_max"}
 	fieldScheduleInfoJobControl_Replace      = codec.Field{Name: "schedule.info_job_control.replace"}
@@ -179,7 +179,7 @@ var (
 	fieldScheduleDefineRequest_Single       = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
 	fieldScheduleDefineRequest_MaxAttempts  = codec.Field{Name: "schedule.define.max_attempts", Clause: rulesScheduleDefineRequest}
 	fieldScheduleDefineRequest_ExpiresAfter = codec.Field{Name: "schedule.define.expires_after", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Priority     = codec.Field{Name: "schedule.define.priority", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Priority     = codec.Field{Name: "schedule.define.priority", Bound: "queue_priority_max", Clause: rulesScheduleDefineRequest}
 	fieldScheduleDefineRequest_Group        = codec.Field{Name: "schedule.define.group", Bound: "queue_group_bytes_max", Clause: rulesScheduleDefineRequest}
 	fieldScheduleDefineRequest_Unique       = codec.Field{Name: "schedule.define.unique", Bound: "queue_unique_bytes_max", Clause: rulesScheduleDefineRequest}
 	fieldScheduleDefineRequest_Replace      = codec.Field{Name: "schedule.define.replace", Clause: rulesScheduleDefineRequest}

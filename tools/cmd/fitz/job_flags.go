@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	// priorityMax is the highest priority, and its negative the lowest.
-	priorityMax = 100
+	priorityMax = bounds.QueuePriorityMax // its negative is the lowest priority
 	keepMax     = bounds.QueueKeepMsMax * time.Millisecond
 	delayMax    = bounds.QueueDelaySecsMax * time.Second
 )

@@ -611,6 +611,9 @@ pub const QUEUE_KEY_LIFETIME_SECS_MAX: u64 = 2592000;
 /// Idempotency keys with a lifetime, per family.
 pub const QUEUE_LONG_KEYS_MAX: u64 = 1000000;
 
+/// Levels, per priority of a job, above or below 0.
+pub const QUEUE_PRIORITY_MAX: u64 = 100;
+
 /// Bytes, per group of a job.
 pub const QUEUE_GROUP_BYTES_MAX: u64 = 4096;
 

@@ -149,7 +149,8 @@ impl Record for CommitPartStreamControl {
 pub struct CommitPartJobControl {
     /// The item, from 0.
     pub index: u32,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -181,7 +182,7 @@ impl Record for CommitPartJobControl {
         w.field("index", "").u32(self.index);
         w.flag(self.priority.is_some());
         if let Some(v) = &self.priority {
-            w.field("priority", "").ranged(*v, -100, 100);
+            w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
         w.flag(self.group.is_some());
         if let Some(v) = &self.group {
@@ -223,7 +224,7 @@ impl Record for CommitPartJobControl {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
-        let priority = if r.flag()? { Some(r.ranged(-100, 100)?) } else { None };
+        let priority = if r.flag()? { Some(r.ranged(-100, bounds::QUEUE_PRIORITY_MAX.into())?) } else { None };
         let group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let unique = if r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.flag()? { Some(r.flag()?) } else { None };
@@ -425,7 +426,8 @@ pub struct CommitPartSend {
     pub max_attempts: Option<u32>,
     /// How long after sending the message becomes a dead letter; in seconds, at least 1.
     pub expires_after: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.

@@ -83,8 +83,8 @@ pub struct QueueEntry {
     /// unset, and zero selects it.
     pub expires_after: std::time::Duration,
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     pub priority: i32,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
     /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -150,8 +150,8 @@ impl QueueEntry {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -894,8 +894,8 @@ pub struct ScheduleInfo {
     /// job_control.
     pub expires_after: std::time::Duration,
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     pub priority: i32,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
     /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
@@ -955,8 +955,8 @@ impl ScheduleInfo {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -1203,8 +1203,8 @@ impl SendOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -1401,8 +1401,8 @@ impl QueueSubmitOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;
@@ -2658,8 +2658,8 @@ impl DefineOptions {
     }
 
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.priority = priority;

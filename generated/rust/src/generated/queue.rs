@@ -255,7 +255,8 @@ pub struct QueueEntry {
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
     /// delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
     pub expires_after: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -707,7 +708,8 @@ impl Record for QueueJobRecord {
 pub struct QueueEntryJobControl {
     /// The item, from 0.
     pub index: u32,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -735,7 +737,7 @@ impl Record for QueueEntryJobControl {
         w.field("index", "").u32(self.index);
         w.flag(self.priority.is_some());
         if let Some(v) = &self.priority {
-            w.field("priority", "").ranged(*v, -100, 100);
+            w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
         w.flag(self.group.is_some());
         if let Some(v) = &self.group {
@@ -769,7 +771,7 @@ impl Record for QueueEntryJobControl {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
-        let priority = if r.flag()? { Some(r.ranged(-100, 100)?) } else { None };
+        let priority = if r.flag()? { Some(r.ranged(-100, bounds::QUEUE_PRIORITY_MAX.into())?) } else { None };
         let group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let unique = if r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.flag()? { Some(r.flag()?) } else { None };
@@ -894,7 +896,8 @@ pub struct QueueEnqueueRequest {
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key; in seconds, 1 to
     /// queue_key_lifetime_secs_max.
     pub key_lifetime: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -979,7 +982,7 @@ impl Record for QueueEnqueueRequest {
             w.flag(self.priority.is_some());
         }
         if let Some(v) = &self.priority {
-            w.field("priority", "").ranged(*v, -100, 100);
+            w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
         if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
             w.flag(self.group.is_some());
@@ -1037,7 +1040,7 @@ impl Record for QueueEnqueueRequest {
         let buffered = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
         let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into())?) } else { None };
-        let priority = if r.more() && r.flag()? { Some(r.ranged(-100, 100)?) } else { None };
+        let priority = if r.more() && r.flag()? { Some(r.ranged(-100, bounds::QUEUE_PRIORITY_MAX.into())?) } else { None };
         let group = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let unique = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.more() && r.flag()? { Some(r.flag()?) } else { None };

@@ -122,7 +122,8 @@ pub struct ScheduleInfo {
     /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
     /// queue_keep_ms_max.
     pub expires_after: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -188,7 +189,8 @@ pub struct ScheduleInfoJobControl {
     /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
     /// queue_keep_ms_max.
     pub expires_after: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -218,7 +220,7 @@ impl Record for ScheduleInfoJobControl {
         }
         w.flag(self.priority.is_some());
         if let Some(v) = &self.priority {
-            w.field("priority", "").ranged(*v, -100, 100);
+            w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
         w.flag(self.group.is_some());
         if let Some(v) = &self.group {
@@ -242,7 +244,7 @@ impl Record for ScheduleInfoJobControl {
         let index = r.u32()?;
         let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         let expires_after = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
-        let priority = if r.flag()? { Some(r.ranged(-100, 100)?) } else { None };
+        let priority = if r.flag()? { Some(r.ranged(-100, bounds::QUEUE_PRIORITY_MAX.into())?) } else { None };
         let group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let unique = if r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.flag()? { Some(r.flag()?) } else { None };
@@ -610,7 +612,8 @@ pub struct ScheduleDefineRequest {
     /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
     /// queue_keep_ms_max.
     pub expires_after: Option<u64>,
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     pub priority: Option<i32>,
     /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     /// queue_group_bytes_max bytes.
@@ -664,7 +667,7 @@ impl Record for ScheduleDefineRequest {
             w.flag(self.priority.is_some());
         }
         if let Some(v) = &self.priority {
-            w.field("priority", "").ranged(*v, -100, 100);
+            w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
         if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
             w.flag(self.group.is_some());
@@ -702,7 +705,7 @@ impl Record for ScheduleDefineRequest {
         let single = if r.flag()? { Some(r.flag()?) } else { None };
         let max_attempts = if r.more() && r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         let expires_after = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
-        let priority = if r.more() && r.flag()? { Some(r.ranged(-100, 100)?) } else { None };
+        let priority = if r.more() && r.flag()? { Some(r.ranged(-100, bounds::QUEUE_PRIORITY_MAX.into())?) } else { None };
         let group = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let unique = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.more() && r.flag()? { Some(r.flag()?) } else { None };

@@ -612,6 +612,9 @@ export const queueKeyLifetimeSecsMax = 2592000;
 /** Idempotency keys with a lifetime, per family. */
 export const queueLongKeysMax = 1000000;
 
+/** Levels, per priority of a job, above or below 0. */
+export const queuePriorityMax = 100;
+
 /** Bytes, per group of a job. */
 export const queueGroupBytesMax = 4096;
 

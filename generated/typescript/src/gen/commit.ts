@@ -13,6 +13,7 @@ import {
   queueHeadersBytesMax,
   queueHeadersMax,
   queueKeepMsMax,
+  queuePriorityMax,
   queueResultBytesMax,
   queueUniqueBytesMax,
   recordValueMax,
@@ -134,7 +135,10 @@ export function readCommitPartStreamControl(r: Reader): CommitPartStreamControl 
 export interface CommitPartJobControl {
   /** The item, from 0. */
   readonly index: number;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -171,7 +175,7 @@ export interface CommitPartJobControl {
 export function writeCommitPartJobControl(w: Writer, v: CommitPartJobControl): void {
   w.field('index').u32(v.index);
   if (w.flag(v.priority)) {
-    w.field('priority').u32(bitsOfI32(w, w.range(v.priority, -100, 100)));
+    w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
   }
   if (w.flag(v.group)) {
     w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
@@ -204,7 +208,7 @@ export function writeCommitPartJobControl(w: Writer, v: CommitPartJobControl): v
 
 export function readCommitPartJobControl(r: Reader): CommitPartJobControl {
   const $index = r.u32();
-  const $priority = r.bool() ? r.range(readI32(r), -100, 100) : undefined;
+  const $priority = r.bool() ? r.range(readI32(r), -100, queuePriorityMax) : undefined;
   const $group = r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $unique = r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.bool() ? r.bool() : undefined;
@@ -387,7 +391,10 @@ export interface CommitPartSend {
   readonly maxAttempts?: number | undefined;
   /** How long after sending the message becomes a dead letter; in seconds, at least 1. */
   readonly expiresAfter?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most

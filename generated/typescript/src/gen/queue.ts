@@ -18,6 +18,7 @@ import {
   queueKeepMsMax,
   queueKeyBytesMax,
   queueKeyLifetimeSecsMax,
+  queuePriorityMax,
   queueProgressBytesMax,
   queueRateMax,
   queueRatePeriodMsMax,
@@ -193,7 +194,10 @@ export interface QueueEntry {
    * delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
    */
   readonly expiresAfter?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -600,7 +604,10 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
 export interface QueueEntryJobControl {
   /** The item, from 0. */
   readonly index: number;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -633,7 +640,7 @@ export interface QueueEntryJobControl {
 export function writeQueueEntryJobControl(w: Writer, v: QueueEntryJobControl): void {
   w.field('index').u32(v.index);
   if (w.flag(v.priority)) {
-    w.field('priority').u32(bitsOfI32(w, w.range(v.priority, -100, 100)));
+    w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
   }
   if (w.flag(v.group)) {
     w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
@@ -660,7 +667,7 @@ export function writeQueueEntryJobControl(w: Writer, v: QueueEntryJobControl): v
 
 export function readQueueEntryJobControl(r: Reader): QueueEntryJobControl {
   const $index = r.u32();
-  const $priority = r.bool() ? r.range(readI32(r), -100, 100) : undefined;
+  const $priority = r.bool() ? r.range(readI32(r), -100, queuePriorityMax) : undefined;
   const $group = r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $unique = r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.bool() ? r.bool() : undefined;
@@ -788,7 +795,10 @@ export interface QueueEnqueueRequest {
    * queue_key_lifetime_secs_max.
    */
   readonly keyLifetime?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -872,7 +882,7 @@ function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   }
   if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
     if (w.flag(v.priority)) {
-      w.field('priority').u32(bitsOfI32(w, w.range(v.priority, -100, 100)));
+      w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
     }
   }
   if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
@@ -924,7 +934,7 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
   const $buffered = r.more && r.bool() ? r.bool() : undefined;
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
   const $keyLifetime = r.more && r.bool() ? r.range(r.u64(), 1, queueKeyLifetimeSecsMax) : undefined;
-  const $priority = r.more && r.bool() ? r.range(readI32(r), -100, 100) : undefined;
+  const $priority = r.more && r.bool() ? r.range(readI32(r), -100, queuePriorityMax) : undefined;
   const $group = r.more && r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $unique = r.more && r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.more && r.bool() ? r.bool() : undefined;

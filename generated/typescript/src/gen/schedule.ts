@@ -8,6 +8,7 @@ import { bitsOfI32, readI32 } from '../base/signed.js';
 import {
   queueGroupBytesMax,
   queueKeepMsMax,
+  queuePriorityMax,
   queueUniqueBytesMax,
   recordValueMax,
   replyValueMax,
@@ -100,7 +101,10 @@ export interface ScheduleInfo {
    * queue_keep_ms_max.
    */
   readonly expiresAfter?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -164,7 +168,10 @@ export interface ScheduleInfoJobControl {
    * queue_keep_ms_max.
    */
   readonly expiresAfter?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -197,7 +204,7 @@ export function writeScheduleInfoJobControl(w: Writer, v: ScheduleInfoJobControl
     w.field('expires_after', 'queue_keep_ms_max').u64(w.range(v.expiresAfter, 1, queueKeepMsMax));
   }
   if (w.flag(v.priority)) {
-    w.field('priority').u32(bitsOfI32(w, w.range(v.priority, -100, 100)));
+    w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
   }
   if (w.flag(v.group)) {
     w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
@@ -217,7 +224,7 @@ export function readScheduleInfoJobControl(r: Reader): ScheduleInfoJobControl {
   const $index = r.u32();
   const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
   const $expiresAfter = r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
-  const $priority = r.bool() ? r.range(readI32(r), -100, 100) : undefined;
+  const $priority = r.bool() ? r.range(readI32(r), -100, queuePriorityMax) : undefined;
   const $group = r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $unique = r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.bool() ? r.bool() : undefined;
@@ -564,7 +571,10 @@ export interface ScheduleDefineRequest {
    * queue_keep_ms_max.
    */
   readonly expiresAfter?: bigint | undefined;
-  /** Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100. */
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+   * queue_priority_max.
+   */
   readonly priority?: number | undefined;
   /**
    * Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
@@ -616,7 +626,7 @@ function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
   }
   if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
     if (w.flag(v.priority)) {
-      w.field('priority').u32(bitsOfI32(w, w.range(v.priority, -100, 100)));
+      w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
     }
   }
   if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
@@ -651,7 +661,7 @@ function readScheduleDefineRequest(r: Reader): ScheduleDefineRequest {
   const $single = r.bool() ? r.bool() : undefined;
   const $maxAttempts = r.more && r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
   const $expiresAfter = r.more && r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
-  const $priority = r.more && r.bool() ? r.range(readI32(r), -100, 100) : undefined;
+  const $priority = r.more && r.bool() ? r.range(readI32(r), -100, queuePriorityMax) : undefined;
   const $group = r.more && r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $unique = r.more && r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.more && r.bool() ? r.bool() : undefined;

@@ -136,8 +136,8 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
   readonly expiresAfterMs?: number;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
    */
   readonly priority?: number;
   /**
@@ -223,8 +223,8 @@ export interface DefineOptions extends CallOptions {
   readonly expiresAfterMs?: number | undefined;
   /**
    * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-   * job_control.
+   * -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
    */
   readonly priority?: number | undefined;
   /**

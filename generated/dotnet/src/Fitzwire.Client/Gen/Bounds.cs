@@ -621,6 +621,9 @@ internal static class Bounds
     /// <summary>Idempotency keys with a lifetime, per family.</summary>
     public const int QueueLongKeysMax = 1000000;
 
+    /// <summary>Levels, per priority of a job, above or below 0.</summary>
+    public const int QueuePriorityMax = 100;
+
     /// <summary>Bytes, per group of a job.</summary>
     public const int QueueGroupBytesMax = 4096;
 

@@ -151,7 +151,8 @@ internal sealed record CommitPartJobControl
     public required uint Index { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -203,7 +204,7 @@ internal static partial class Codecs
         w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
-            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+            w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
         w.Flag(v.Group is not null);
         if (v.Group is { } _group)
@@ -255,7 +256,7 @@ internal static partial class Codecs
     public static CommitPartJobControl ReadCommitPartJobControl(Reader r)
     {
         uint _index = r.U32();
-        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, Bounds.QueuePriorityMax) : null;
         string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.Flag() ? r.Flag() : null;
@@ -499,7 +500,8 @@ internal sealed record CommitPartSend : CommitPart
     public ulong? ExpiresAfter { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 

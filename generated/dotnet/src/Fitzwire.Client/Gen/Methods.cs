@@ -72,8 +72,8 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// </summary>
     public int Priority { get; init; }
 
@@ -493,8 +493,8 @@ public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// </summary>
     public int Priority { get; init; }
 
@@ -664,8 +664,8 @@ public sealed record SendOptions
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// </summary>
     public int Priority { get; init; }
 
@@ -826,8 +826,8 @@ public sealed record QueueSubmitOptions
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// </summary>
     public int Priority { get; init; }
 
@@ -1933,8 +1933,8 @@ public sealed record DefineOptions
 
     /// <summary>
     /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    /// job_control.
+    /// -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// </summary>
     public int Priority { get; init; }
 

@@ -212,7 +212,8 @@ internal sealed record QueueEntry
     public ulong? ExpiresAfter { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -768,7 +769,8 @@ internal sealed record QueueEntryJobControl
     public required uint Index { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -814,7 +816,7 @@ internal static partial class Codecs
         w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
-            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+            w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
         w.Flag(v.Group is not null);
         if (v.Group is { } _group)
@@ -856,7 +858,7 @@ internal static partial class Codecs
     public static QueueEntryJobControl ReadQueueEntryJobControl(Reader r)
     {
         uint _index = r.U32();
-        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, Bounds.QueuePriorityMax) : null;
         string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.Flag() ? r.Flag() : null;
@@ -1025,7 +1027,8 @@ internal sealed record QueueEnqueueRequest
     public ulong? KeyLifetime { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -1121,7 +1124,7 @@ internal static partial class Codecs
         if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
-            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+            w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
         if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Group is not null);
         if (v.Group is { } _group)
@@ -1173,7 +1176,7 @@ internal static partial class Codecs
         bool? _buffered = r.More && r.Flag() ? r.Flag() : null;
         IReadOnlyList<QueueFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadQueueFile) : null;
         ulong? _keyLifetime = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeyLifetimeSecsMax) : null;
-        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, Bounds.QueuePriorityMax) : null;
         string? _group = r.More && r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         string? _unique = r.More && r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.More && r.Flag() ? r.Flag() : null;

@@ -110,7 +110,8 @@ internal sealed record ScheduleInfo
     public ulong? ExpiresAfter { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -193,7 +194,8 @@ internal sealed record ScheduleInfoJobControl
     public ulong? ExpiresAfter { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -240,7 +242,7 @@ internal static partial class Codecs
         w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
-            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+            w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
         w.Flag(v.Group is not null);
         if (v.Group is { } _group)
@@ -269,7 +271,7 @@ internal static partial class Codecs
         uint _index = r.U32();
         uint? _maxAttempts = r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
         ulong? _expiresAfter = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
-        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, Bounds.QueuePriorityMax) : null;
         string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.Flag() ? r.Flag() : null;
@@ -734,7 +736,8 @@ internal sealed record ScheduleDefineRequest
     public ulong? ExpiresAfter { get; init; }
 
     /// <summary>
-    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    /// queue_priority_max.
     /// </summary>
     public int? Priority { get; init; }
 
@@ -803,7 +806,7 @@ internal static partial class Codecs
         if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
-            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+            w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
         if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Group is not null);
         if (v.Group is { } _group)
@@ -838,7 +841,7 @@ internal static partial class Codecs
         bool? _single = r.Flag() ? r.Flag() : null;
         uint? _maxAttempts = r.More && r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
         ulong? _expiresAfter = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
-        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, Bounds.QueuePriorityMax) : null;
         string? _group = r.More && r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         string? _unique = r.More && r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.More && r.Flag() ? r.Flag() : null;

@@ -616,6 +616,9 @@ QUEUE_KEY_LIFETIME_SECS_MAX: Final = 2592000
 QUEUE_LONG_KEYS_MAX: Final = 1000000
 """Idempotency keys with a lifetime, per family."""
 
+QUEUE_PRIORITY_MAX: Final = 100
+"""Levels, per priority of a job, above or below 0."""
+
 QUEUE_GROUP_BYTES_MAX: Final = 4096
 """Bytes, per group of a job."""
 

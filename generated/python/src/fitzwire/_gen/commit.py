@@ -19,6 +19,7 @@ from .bounds import (
     QUEUE_HEADERS_MAX,
     QUEUE_HEADER_NAME_BYTES_MAX,
     QUEUE_KEEP_MS_MAX,
+    QUEUE_PRIORITY_MAX,
     QUEUE_RESULT_BYTES_MAX,
     QUEUE_UNIQUE_BYTES_MAX,
     RECORD_VALUE_MAX,
@@ -151,7 +152,9 @@ class CommitPartJobControl:
     index: int
     """The item, from 0."""
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -184,7 +187,7 @@ def write_commit_part_job_control(w: Writer, v: CommitPartJobControl) -> None:
     w.field("index", "").u32(v.index)
     w.flag(v.priority is not None)
     if v.priority is not None:
-        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+        w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
     w.flag(v.group is not None)
     if v.group is not None:
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
@@ -216,7 +219,7 @@ def write_commit_part_job_control(w: Writer, v: CommitPartJobControl) -> None:
 
 def read_commit_part_job_control(r: Reader) -> CommitPartJobControl:
     _index = r.u32()
-    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _priority = r.within(r.i32(), -100, QUEUE_PRIORITY_MAX) if r.flag() else None
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
     _replace = r.flag() if r.flag() else None
@@ -423,7 +426,9 @@ class CommitPartSend:
     expires_after: int | None = None
     """How long after sending the message becomes a dead letter; in seconds, at least 1."""
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.

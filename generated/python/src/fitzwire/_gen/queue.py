@@ -24,6 +24,7 @@ from .bounds import (
     QUEUE_KEEP_MS_MAX,
     QUEUE_KEY_BYTES_MAX,
     QUEUE_KEY_LIFETIME_SECS_MAX,
+    QUEUE_PRIORITY_MAX,
     QUEUE_PROGRESS_BYTES_MAX,
     QUEUE_RATE_MAX,
     QUEUE_RATE_PERIOD_MS_MAX,
@@ -204,7 +205,9 @@ class QueueEntry:
     delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
     """
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -678,7 +681,9 @@ class QueueEntryJobControl:
     index: int
     """The item, from 0."""
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -707,7 +712,7 @@ def write_queue_entry_job_control(w: Writer, v: QueueEntryJobControl) -> None:
     w.field("index", "").u32(v.index)
     w.flag(v.priority is not None)
     if v.priority is not None:
-        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+        w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
     w.flag(v.group is not None)
     if v.group is not None:
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
@@ -733,7 +738,7 @@ def write_queue_entry_job_control(w: Writer, v: QueueEntryJobControl) -> None:
 
 def read_queue_entry_job_control(r: Reader) -> QueueEntryJobControl:
     _index = r.u32()
-    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _priority = r.within(r.i32(), -100, QUEUE_PRIORITY_MAX) if r.flag() else None
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
     _replace = r.flag() if r.flag() else None
@@ -870,7 +875,9 @@ class QueueEnqueueRequest:
     queue_key_lifetime_secs_max.
     """
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -949,7 +956,7 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
         w.flag(False)
     if v.priority is not None:
         w.flag(True)
-        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+        w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
     elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.group is not None:
@@ -999,7 +1006,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     _buffered = r.flag() if r.more and r.flag() else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
     _key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
-    _priority = r.within(r.i32(), -100, 100) if r.more and r.flag() else None
+    _priority = r.within(r.i32(), -100, QUEUE_PRIORITY_MAX) if r.more and r.flag() else None
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.more and r.flag() else None
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.more and r.flag() else None
     _replace = r.flag() if r.more and r.flag() else None

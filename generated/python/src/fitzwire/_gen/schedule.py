@@ -14,6 +14,7 @@ from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     QUEUE_GROUP_BYTES_MAX,
     QUEUE_KEEP_MS_MAX,
+    QUEUE_PRIORITY_MAX,
     QUEUE_UNIQUE_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
@@ -108,7 +109,9 @@ class ScheduleInfo:
     queue_keep_ms_max.
     """
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -179,7 +182,9 @@ class ScheduleInfoJobControl:
     queue_keep_ms_max.
     """
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -208,7 +213,7 @@ def write_schedule_info_job_control(w: Writer, v: ScheduleInfoJobControl) -> Non
         w.field("expires_after", "queue_keep_ms_max").u64(w.within(v.expires_after, 1, QUEUE_KEEP_MS_MAX))
     w.flag(v.priority is not None)
     if v.priority is not None:
-        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+        w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
     w.flag(v.group is not None)
     if v.group is not None:
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
@@ -227,7 +232,7 @@ def read_schedule_info_job_control(r: Reader) -> ScheduleInfoJobControl:
     _index = r.u32()
     _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
     _expires_after = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.flag() else None
-    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _priority = r.within(r.i32(), -100, QUEUE_PRIORITY_MAX) if r.flag() else None
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
     _replace = r.flag() if r.flag() else None
@@ -589,7 +594,9 @@ class ScheduleDefineRequest:
     queue_keep_ms_max.
     """
     priority: int | None = None
-    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to
+    queue_priority_max.
+    """
     group: str | None = None
     """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
     queue_group_bytes_max bytes.
@@ -636,7 +643,7 @@ def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
         w.flag(False)
     if v.priority is not None:
         w.flag(True)
-        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+        w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
     elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
         w.flag(False)
     if v.group is not None:
@@ -669,7 +676,7 @@ def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
     _single = r.flag() if r.flag() else None
     _max_attempts = r.within(r.u32(), 1, inf) if r.more and r.flag() else None
     _expires_after = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
-    _priority = r.within(r.i32(), -100, 100) if r.more and r.flag() else None
+    _priority = r.within(r.i32(), -100, QUEUE_PRIORITY_MAX) if r.more and r.flag() else None
     _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.more and r.flag() else None
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.more and r.flag() else None
     _replace = r.flag() if r.more and r.flag() else None

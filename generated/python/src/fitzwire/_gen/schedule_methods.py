@@ -155,8 +155,8 @@ class ScheduleInfo:
     """
     priority: int = 0
     """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
-    -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
-    job_control.
+    -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
+    the capability job_control.
     """
     group: str = ""
     """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
@@ -303,8 +303,8 @@ class ScheduleMethods:
         The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the
         capability job_control.
         priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
-        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        The range is -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if
+        the broker lacks the capability job_control.
         group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
         4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
         broker lacks the capability job_control.
