@@ -3,16 +3,15 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/golist"
 )
 
 const (
@@ -33,24 +32,19 @@ type object struct {
 
 // listObjects compiles all packages, their tests and their dependencies, unless Go has cached them.
 func listObjects(ctx context.Context) ([]object, error) {
-	text, err := output(exec.CommandContext(ctx, "go", "list", "-export", "-test", "-deps",
-		"-json=ImportPath,Dir,Export,GoFiles,Module", "./..."))
+	entries, err := golist.Packages[struct {
+		ImportPath, Dir, Export string
+		GoFiles                 []string
+		Module                  struct {
+			Path string
+			Main bool
+		}
+	}](ctx, ".", "-export", "-test", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Module", "./...")
 	if err != nil {
 		return nil, err
 	}
 	var objects []object
-	for entries := json.NewDecoder(bytes.NewReader(text)); entries.More(); {
-		var entry struct {
-			ImportPath, Dir, Export string
-			GoFiles                 []string
-			Module                  struct {
-				Path string
-				Main bool
-			}
-		}
-		if err := entries.Decode(&entry); err != nil {
-			return nil, err
-		}
+	for _, entry := range entries {
 		if entry.Export == "" {
 			continue // unsafe, or a package that has only tests
 		}

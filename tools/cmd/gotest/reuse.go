@@ -1,19 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/internal/dev/budget"
+	"github.com/fitzwire/fitz/internal/dev/golist"
 	"github.com/fitzwire/fitz/internal/dev/passes"
 	"github.com/fitzwire/fitz/internal/dev/skips"
 )
@@ -64,21 +61,13 @@ type node struct {
 func (n node) dir() string { return strings.TrimPrefix(n.ImportPath+"/", n.Module.Path+"/") }
 
 func loadGraph(ctx context.Context) (map[string]node, error) {
-	list := exec.CommandContext(ctx, "go", "list", "-e", "-json=ImportPath,Module,Imports,TestImports,XTestImports,EmbedFiles", "./...")
-	list.Stderr = os.Stderr
-	out, err := list.Output()
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
-	}
+	nodes, err := golist.Packages[node](ctx, ".", "-e",
+		"-json=ImportPath,Module,Imports,TestImports,XTestImports,EmbedFiles", "./...")
 	graph := map[string]node{}
-	for entries := json.NewDecoder(bytes.NewReader(out)); entries.More(); {
-		var n node
-		if err := entries.Decode(&n); err != nil {
-			return nil, err
-		}
+	for _, n := range nodes {
 		graph[n.ImportPath] = n
 	}
-	return graph, nil
+	return graph, err
 }
 
 // reachesOtherCode lists the imports with which a test can depend on Go files that it does not link: it may build and

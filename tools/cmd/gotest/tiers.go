@@ -3,17 +3,17 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/fitzwire/fitz/internal/dev/golist"
 )
 
 // directive declares a tier: the package's above the package clause of a test file, and a test's in its doc comment.
@@ -48,22 +48,16 @@ func (p *testPackage) concurrent() bool {
 
 // loadPackages reads the tests of the module in dir.
 func loadPackages(ctx context.Context, dir string) ([]*testPackage, error) {
-	list := exec.CommandContext(ctx, "go", "list", "-find", "-json=ImportPath,Module,TestGoFiles,XTestGoFiles", "./...")
-	list.Dir, list.Stderr = dir, os.Stderr
-	out, err := list.Output()
+	entries, err := golist.Packages[struct {
+		ImportPath                string
+		Module                    struct{ Path string }
+		TestGoFiles, XTestGoFiles []string
+	}](ctx, dir, "-find", "-json=ImportPath,Module,TestGoFiles,XTestGoFiles", "./...")
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
+		return nil, err
 	}
 	var packages []*testPackage
-	for entries := json.NewDecoder(bytes.NewReader(out)); entries.More(); {
-		var entry struct {
-			ImportPath                string
-			Module                    struct{ Path string }
-			TestGoFiles, XTestGoFiles []string
-		}
-		if err := entries.Decode(&entry); err != nil {
-			return nil, err
-		}
+	for _, entry := range entries {
 		p := &testPackage{importPath: entry.ImportPath, dir: strings.TrimPrefix(entry.ImportPath+"/", entry.Module.Path+"/")}
 		for _, name := range slices.Concat(entry.TestGoFiles, entry.XTestGoFiles) {
 			if err := p.read(filepath.Join(dir, p.dir, name)); err != nil {

@@ -2,13 +2,14 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/fitzwire/fitz/internal/dev/golist"
 )
 
 const rootModule = "github.com/fitzwire/fitz"
@@ -29,19 +30,9 @@ type goPackage struct {
 // folder returns the package's path below the root of the source tree.
 func (p goPackage) folder() string { return strings.TrimPrefix(p.ImportPath, rootModule+"/") }
 
-func listPackages(ctx context.Context, module string, args ...string) (packages []goPackage, err error) {
-	text, err := output(exec.CommandContext(ctx, "go", append([]string{"-C", module, "list"}, args...)...))
-	for decoder := json.NewDecoder(strings.NewReader(text)); err == nil && decoder.More(); {
-		var p goPackage
-		err = decoder.Decode(&p)
-		packages = append(packages, p)
-	}
-	return packages, err
-}
-
 // commandLines adds the import paths of the module, and each program's commands, flags, exit codes and JSON fields.
 func (s *surface) commandLines(ctx context.Context) error {
-	all, err := listPackages(ctx, ".", "-json=ImportPath,Name,GoFiles", "./...")
+	all, err := golist.Packages[goPackage](ctx, ".", "-json=ImportPath,Name,GoFiles", "./...")
 	if err != nil {
 		return err
 	}
@@ -62,7 +53,7 @@ func (s *surface) commandLines(ctx context.Context) error {
 // programsOf adds what the probes and the source show of a module's programs.
 func (s *surface) programsOf(ctx context.Context, module string, targets []string) error {
 	const fields = "-json=ImportPath,Name,Dir,Export,GoFiles,Module"
-	packages, err := listPackages(ctx, module, append([]string{fields, "-export", "-deps"}, targets...)...)
+	packages, err := golist.Packages[goPackage](ctx, module, append([]string{fields, "-export", "-deps"}, targets...)...)
 	if err != nil {
 		return err
 	}
