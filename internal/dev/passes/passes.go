@@ -36,8 +36,9 @@ var ownVariables = append([]string{ReuseVariable, ReportVariable, StoreVariable}
 
 // Pass is the record of a run that passed.
 type Pass struct {
-	At    time.Time
-	Skips []string // the tests that it left out, which a run that reuses it lists again
+	At     time.Time
+	Skips  []string // the tests that it left out, which a run that reuses it lists again
+	Output string   `json:",omitempty"` // its result, if later steps need that
 }
 
 // Store is a directory of passes. Deleting it only makes everything run again.

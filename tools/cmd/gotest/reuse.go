@@ -17,35 +17,24 @@ import (
 
 // reuse finds and records the passes of single packages of the module in the working directory.
 type reuse struct {
-	store  passes.Store
-	before passes.Snapshot
-	reads  map[string]func(file string) bool // by package
+	run   *passes.Run
+	reads map[string]func(file string) bool // by package
 
 	asked, reused int // packages
 }
 
 func newReuse(ctx context.Context, packages []*testPackage) (*reuse, error) {
-	b, err := budget.Load(".")
+	run, err := passes.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r := &reuse{reads: map[string]func(string) bool{}}
-	if r.store, err = passes.Open(); err != nil {
-		return nil, err
-	}
-	machine, err := passes.Machine(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	if r.before, err = passes.Take(ctx, ".", machine); err != nil {
-		return nil, err
-	}
+	r := &reuse{run: run, reads: map[string]func(string) bool{}}
 	graph, err := loadGraph(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range packages {
-		r.reads[p.importPath] = inputsOf(p, graph, b.InputsOf(p.dir))
+		r.reads[p.importPath] = inputsOf(p, graph, run.Budget.InputsOf(p.dir))
 	}
 	return r, nil
 }
@@ -108,14 +97,14 @@ func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) fun
 
 // key identifies what a call runs of one package, with its inputs.
 func (r *reuse) key(c call, pkg string) string {
-	return r.before.Key(fmt.Sprintf("%s %q %q", pkg, c.flags, c.tests[pkg]), r.reads[pkg])
+	return r.run.Key(fmt.Sprintf("%s %q %q", pkg, c.flags, c.tests[pkg]), r.reads[pkg])
 }
 
 // without returns the call's packages that have no pass, and prints the others with their skips.
 func (r *reuse) without(out io.Writer, c call) (left []string) {
 	for _, pkg := range c.packages {
 		r.asked++
-		pass, found := r.store.Find(r.key(c, pkg))
+		pass, found := r.run.Find(r.key(c, pkg))
 		if !found {
 			left = append(left, pkg)
 			continue
@@ -131,10 +120,7 @@ func (r *reuse) without(out io.Writer, c call) (left []string) {
 
 // record saves a package's pass at once, so that it lasts even if the run is stopped later.
 func (r *reuse) record(ctx context.Context, out io.Writer, c call, pkg string, skipped []string) {
-	err := r.before.CheckUnchanged(ctx, r.reads[pkg])
-	if err == nil {
-		err = r.store.Save(pkg, r.key(c, pkg), passes.Pass{At: time.Now(), Skips: skipped})
-	}
+	err := r.run.Record(ctx, pkg, r.key(c, pkg), r.reads[pkg], passes.Pass{At: time.Now(), Skips: skipped})
 	if err != nil {
 		fmt.Fprintf(out, "the pass of %s was not recorded: %v\n", pkg, err)
 	}
@@ -142,7 +128,7 @@ func (r *reuse) record(ctx context.Context, out io.Writer, c call, pkg string, s
 
 // forget removes the earlier pass of a package that has failed with the same inputs.
 func (r *reuse) forget(out io.Writer, c call, pkg string) {
-	if err := r.store.Forget(r.key(c, pkg)); err != nil {
+	if err := r.run.Forget(r.key(c, pkg)); err != nil {
 		fmt.Fprintf(out, "note: the earlier pass of %s remains: %v\n", pkg, err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/fitzwire/fitz/internal/dev/budget"
 	"github.com/fitzwire/fitz/internal/dev/change"
 	"github.com/fitzwire/fitz/internal/dev/passes"
 	"github.com/fitzwire/fitz/internal/dev/releases"
@@ -24,7 +23,7 @@ const ciSlots = 2
 // planCI returns the parts of the budget in the working directory, in the order in which they start, and sets the runner
 // up for them.
 func (r *runner) planCI(ctx context.Context, reuse bool, limit time.Duration) ([]part, error) {
-	b, err := budget.Load(".")
+	run, err := passes.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,43 +43,26 @@ func (r *runner) planCI(ctx context.Context, reuse bool, limit time.Duration) ([
 	if limit != 0 {
 		r.deadline, r.expired = r.now().Add(limit), time.After(limit)
 	}
-	store, err := passes.Open()
-	if err != nil {
-		return nil, err
-	}
-	machine, err := passes.Machine(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	before, err := passes.Take(ctx, ".", machine)
-	if err != nil {
-		return nil, err
-	}
 	var parts []part
-	for _, declared := range b.Parts {
-		key := before.Key(declared.Task, declared.Has)
+	for _, declared := range run.Budget.Parts {
+		key := run.Key(declared.Task, declared.Has)
 		// Go's test cache does not see the programs that a test builds, so its hit must never be recorded as a pass.
 		p := part{Part: declared, environ: append(seeds(key), "GOFLAGS="+os.Getenv("GOFLAGS")+" -count=1")}
 		if !p.Always {
 			p.environ = append(p.environ, fmt.Sprint(passes.ReuseVariable, "=", reuse))
-			if pass, found := store.Find(key); found && reuse {
+			if pass, found := run.Find(key); found && reuse {
 				p.reused = &pass
 			}
 		}
-		p.record = func(pass passes.Pass) error {
-			if err := before.CheckUnchanged(ctx, declared.Has); err != nil {
-				return err
-			}
-			return store.Save(declared.Task, key, pass)
-		}
-		p.forget = func() error { return store.Forget(key) }
+		p.record = func(pass passes.Pass) error { return run.Record(ctx, declared.Task, key, declared.Has, pass) }
+		p.forget = func() error { return run.Forget(key) }
 		parts = append(parts, p)
 	}
 	changed, _, err := change.Since(ctx, ".", change.Auto)
 	if err != nil && !errors.Is(err, change.ErrNoHistory) {
 		return nil, err
 	}
-	order(parts, changed, store.Last)
+	order(parts, changed, run.Last)
 	return parts, nil
 }
 
