@@ -6,12 +6,13 @@ groups:
   docs: [docs/, README.md, CHANGELOG.md, CONTRIBUTING.md, SECURITY.md]
   ci: [.ci/, tools/tasks/budget.yaml] # their effect on a part is in its variables and its list of files
   go-tests: ["*_test.go"]
-  typescript: [sdk-templates/typescript/, generated/typescript/]
-  python: [sdk-templates/python/, generated/python/]
-  rust: [sdk-templates/rust/, generated/rust/]
-  dotnet: [sdk-templates/dotnet/, generated/dotnet/]
+  # The manifest has a hash of each generated file, so it changes with every SDK. Those files count themselves.
+  typescript: [sdk-templates/typescript/, generated/typescript/, &manifest generated/MANIFEST.gen.json]
+  python: [sdk-templates/python/, generated/python/, *manifest]
+  rust: [sdk-templates/rust/, generated/rust/, *manifest]
+  dotnet: [sdk-templates/dotnet/, generated/dotnet/, *manifest]
   sdks: [sdk-templates/typescript/, sdk-templates/python/, sdk-templates/rust/, sdk-templates/dotnet/,
-    generated/typescript/, generated/python/, generated/rust/, generated/dotnet/]
+    generated/typescript/, generated/python/, generated/rust/, generated/dotnet/, *manifest]
 
 # Inputs of every part, besides the toolchains' versions: variables (or prefixes that end with _) and programs.
 variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
@@ -42,6 +43,7 @@ parts:
   - {task: "check:sdk:typescript", minutes: 1, ignores: *not-typescript}
   - {task: "conformance:sdk:typescript", minutes: 1.5, holds: [conformance], ignores: *not-typescript}
   - {task: "guides:typescript", minutes: 0.3, ignores: *not-typescript, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:typescript", minutes: 0.7, holds: [fleet], ignores: *not-typescript, reads: [tools/cmd/fitz-up/]}
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
   - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript}
@@ -50,24 +52,26 @@ parts:
   - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
   - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
   - {task: "guides:python", minutes: 0.3, ignores: *not-python, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python, reads: [tools/cmd/fitz-up/]}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
   - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}
   - {task: "check:sdk:rust", minutes: 1, ignores: *not-rust}
   - {task: "conformance:sdk:rust", minutes: 1.5, holds: [conformance], ignores: *not-rust}
   - {task: "guides:rust", minutes: 0.3, ignores: *not-rust, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:rust", minutes: 0.7, holds: [fleet], ignores: *not-rust, reads: [tools/cmd/fitz-up/]}
 
   - {task: "unit:dotnet", minutes: 4, holds: [dotnet], ignores: &not-dotnet [docs, ci, go-tests, typescript, python, rust]}
   - {task: "check:sdk:dotnet", minutes: 1, holds: [dotnet], ignores: *not-dotnet}
   - {task: "conformance:sdk:dotnet", minutes: 1.5, holds: [conformance], ignores: *not-dotnet}
   - {task: "guides:dotnet", minutes: 0.3, ignores: *not-dotnet, reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:dotnet", minutes: 0.7, holds: [fleet], ignores: *not-dotnet, reads: [tools/cmd/fitz-up/]}
 
   - {task: "conformance:bodies", minutes: 0.5, holds: [conformance], ignores: &not-go [docs, ci, go-tests, sdks]}
   - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}
   - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
   - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
-  - {task: "fleet:small", minutes: 0.5, ignores: [docs, ci, go-tests]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
   - {task: "check:platforms:short", minutes: 2, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "check:connectors", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/connect/]}
@@ -82,7 +86,7 @@ parts:
 # they ignore nothing.
 packages:
   - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, tools/internal/, tools/cmd/fleet/,
-      tools/cmd/soak/, tools/cmd/fuzzall/]
+      tools/cmd/soak/, tools/cmd/fuzzall/, tools/cmd/fitz-up/]
     ignores: *not-go
     reads: [docs/reference/logs.md]
   - {below: [broker/cmd/fitzd/], ignores: *not-go, reads: [docs/operating/certificates.md, docs/operating/vault.md]}
@@ -93,11 +97,20 @@ packages:
     ignores: *not-go
     reads: [docs/protocol/, docs/conformance/]
   - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
-  - {below: [tools/cmd/fitz-up/], ignores: [docs, ci, go-tests]}
   - {below: [deploy/], ignores: [ci, go-tests, sdks]}
   - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
   - {below: [conformance/], ignores: [docs, ci, sdks], reads: &suite [docs/protocol/, docs/conformance/, "*/conformance.md"]}
   - {below: [conformance/cmd/, conformance/coverage/], ignores: [docs, ci], reads: *suite}
+
+# check:compat compares the surfaces of all SDKs and of the programs. It reuses each one that it has read with the same
+# inputs.
+surfaces:
+  go: {ignores: *not-go}
+  programs: {ignores: *not-go}
+  typescript: {ignores: *not-typescript}
+  python: {ignores: *not-python}
+  rust: {ignores: *not-rust}
+  dotnet: {ignores: *not-dotnet}
 
 # What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
 # 5 MB, unless it is listed as large.

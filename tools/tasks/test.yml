@@ -31,10 +31,10 @@ tasks:
       - >-
         {{.PARTS}} check:platforms check:platforms:connectors test:programs test:upgrade test:race conformance:mutants sdk:one-edit
         conformance:ginkgo test:race:full test:crate test:unshortened {{.LONG_PARTS}} test:disk test:models 'test:simulation -- -seeds 3000'
-        test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
-        conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
-        'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release
-        test:tutorial test:celery test:adapters:full soak
+        test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet fleet:sdk:all conformance:repeat
+        conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
+        test:connectors 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
+        test:release test:tutorial test:celery test:adapters:full soak
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project, and lint the target for cargo-fuzz
@@ -300,7 +300,7 @@ tasks:
 
   fleet:
     desc: Check that 2,000 real clients survive broker restarts, proxies, key rotation and dead links; arguments after -- go to tools/cmd/fleet
-    env: {FITZ_LANGUAGES: all}
+    env: {FITZ_LANGUAGES: '{{.LANGUAGES | default "all"}}'}
     cmds:
       - mkdir -p .task/fleet
       - go build -o .task/fleet/ ./broker/cmd/fitzd ./tools/cmd/fleet
@@ -310,7 +310,14 @@ tasks:
     desc: Run the fleet test with a few clients
     cmds:
       - task: fleet
-        vars: {CLI_ARGS: --clients 80 calm log pause kill-1s}
+        vars: {CLI_ARGS: --clients 80 calm log pause kill-1s, LANGUAGES: '{{.LANGUAGES}}'}
+
+  fleet:sdk:*:
+    desc: Run the small fleet test and the demo of the task up with workers in Go and one other SDK (for example fleet:sdk:rust)
+    cmds:
+      - task: fleet:small
+        vars: {LANGUAGES: 'go,{{index .MATCH 0}}'}
+      - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestUpLanguages$' ./tools/cmd/fitz-up
 
   soak:
     desc: Run a 30-minute soak test with kills and other faults, checking fitzd for leaks and data loss; arguments after -- go to tools/cmd/soak

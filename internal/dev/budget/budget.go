@@ -23,6 +23,7 @@ type Budget struct {
 	Programs  []string
 	Parts     []Part
 	Packages  []Package
+	Surfaces  map[string]Inputs // of check:compat, by name
 	Objects   Objects
 	Slow      map[string][]string // names of tests, by the directory of their package
 }
@@ -72,6 +73,9 @@ func Load(root string) (*Budget, error) {
 	}
 	for i := range b.Packages {
 		b.Packages[i].Inputs = b.expand(b.Packages[i].Inputs)
+	}
+	for name, in := range b.Surfaces {
+		b.Surfaces[name] = b.expand(in)
 	}
 	return &b, nil
 }

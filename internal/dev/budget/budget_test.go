@@ -3,6 +3,7 @@ package budget
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fitzwire/fitz/internal/dev/change"
@@ -31,6 +32,9 @@ func TestBudgetNamesTasksAndFilesThatExist(t *testing.T) {
 	for _, p := range b.Packages {
 		patterns = slices.Concat(patterns, p.Below, p.Ignores, p.Reads)
 	}
+	for _, in := range b.Surfaces {
+		patterns = slices.Concat(patterns, in.Ignores, in.Reads)
+	}
 	files, err := change.Files(t.Context(), root, "--cached", "--others")
 	if err != nil {
 		t.Fatal(err)
@@ -38,6 +42,35 @@ func TestBudgetNamesTasksAndFilesThatExist(t *testing.T) {
 	for _, pattern := range slices.Compact(slices.Sorted(slices.Values(patterns))) {
 		if !slices.ContainsFunc(files, func(file string) bool { return Matches([]string{pattern}, file) }) {
 			t.Errorf("%s matches no file", pattern)
+		}
+	}
+}
+
+// An edit of an SDK changes its source, its generated copy and the manifest. CI must then test that SDK again, and
+// neither another one nor the broker.
+func TestEditOfAnSDKRunsOnlyWhatReadsIt(t *testing.T) {
+	b, err := Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sdks := []string{"typescript", "python", "rust", "dotnet"}
+	for _, edited := range sdks {
+		files := []string{"sdk-templates/" + edited + "/x", "generated/" + edited + "/x", "generated/MANIFEST.gen.json"}
+		expect := func(what string, in Inputs, want bool) {
+			if got := slices.ContainsFunc(files, in.Has); got != want {
+				t.Errorf("after an edit of the %s SDK, %s runs again: %v, want %v", edited, what, got, want)
+			}
+		}
+		for _, p := range b.Parts {
+			if sdk := p.Task[strings.LastIndex(p.Task, ":")+1:]; slices.Contains(sdks, sdk) {
+				expect(p.Task, p.Inputs, sdk == edited)
+			}
+		}
+		for name, in := range b.Surfaces {
+			expect("the surface "+name, in, name == edited)
+		}
+		for _, dir := range []string{"broker/queue/", "conformance/engine/", "tools/cmd/fitz/", "tools/cmd/fitz-up/"} {
+			expect(dir, b.InputsOf(dir), false)
 		}
 	}
 }

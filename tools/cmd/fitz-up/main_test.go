@@ -220,7 +220,7 @@ func TestUp(t *testing.T) {
 
 // A worker in each other language joins the fleet, takes its share, and leaves it to the others when it is killed.
 func TestUpLanguages(t *testing.T) {
-	chosen, missing, err := languages.Choose(t.Context(), []string{languages.All})
+	chosen, missing, err := languages.FromEnvironment(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestUpLanguages(t *testing.T) {
 		}
 	}
 	if len(names) == 0 {
-		t.Skipf("no worker in another language was run: %v", missing)
+		t.Skipf("needs another language in %s: CI and test:full run it as fleet:sdk:LANGUAGE", languages.Variable)
 	}
 	for _, reason := range missing {
 		t.Run("missing", func(t *testing.T) { t.Skip(reason) })

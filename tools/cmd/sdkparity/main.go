@@ -60,6 +60,7 @@ type command struct {
 	equivalents   []byte
 	only          string
 	readPrograms  func(context.Context) ([]line, error)
+	reuse         *reuse // nil reads every surface
 	quiet, record bool
 }
 
@@ -71,6 +72,10 @@ func (c *command) dispatch(ctx context.Context, args []string) error {
 		flags.BoolVar(&c.quiet, "quiet", false, "do not print the matrix")
 		flags.BoolVar(&c.record, "record", false, "add the surfaces to the records of the releases")
 		_ = flags.Parse(args)
+		var err error
+		if c.reuse, err = newReuse(ctx); err != nil {
+			return err
+		}
 		return c.run(ctx)
 	}
 	version := flags.String("version", "", "the release's `version` (default: that in the commit's spec/fitz.yaml)")
@@ -92,8 +97,9 @@ func (l line) String() string { return strings.TrimSpace(l.kind + "\t" + l.name 
 
 // api is the surface of one language's packages, or that of the programs.
 type api struct {
-	Name  string
-	lines []line // sorted
+	Name   string
+	lines  []line // sorted
+	reused bool   // the lines are those of an earlier run with the same inputs
 }
 
 // readSurfaces returns the selected surfaces of the tree in the working directory.
@@ -114,16 +120,26 @@ func (c *command) readSurfaces(ctx context.Context) ([]api, error) {
 	apis, failures := make([]api, len(chosen)), make([]error, len(chosen))
 	var group sync.WaitGroup
 	for i, l := range chosen {
-		apis[i].Name = l.Name
-		group.Go(func() { apis[i].lines, failures[i] = c.read(ctx, l) })
+		group.Go(func() {
+			apis[i], failures[i] = c.reuse.surface(ctx, l.Name, func() ([]line, error) { return c.read(ctx, l) })
+		})
 	}
-	others := api{Name: programs}
+	var others api
 	if withPrograms {
-		others.lines, err = c.readPrograms(ctx)
+		others, err = c.reuse.surface(ctx, programs, func() ([]line, error) { return c.readPrograms(ctx) })
 	}
 	group.Wait()
 	if withPrograms {
 		apis = append(apis, others)
+	}
+	var reused []string
+	for _, a := range apis {
+		if a.reused {
+			reused = append(reused, a.Name)
+		}
+	}
+	if len(reused) > 0 {
+		fmt.Fprintln(c.out, "note: reused the surfaces of", strings.Join(reused, ", "))
 	}
 	return apis, errors.Join(append(failures, err)...)
 }

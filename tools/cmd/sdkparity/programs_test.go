@@ -35,7 +35,7 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return strings.ReplaceAll(strings.Join(api{programs, lines}.broken(recorded, nil), "\n"), "\t", " ")
+		return strings.ReplaceAll(strings.Join(api{Name: programs, lines: lines}.broken(recorded, nil), "\n"), "\t", " ")
 	}
 	before := findings()
 	if err := os.CopyFS(filepath.Join(renamed, "tools/tasks"), os.DirFS("tools/tasks")); err != nil {
@@ -82,7 +82,7 @@ func TestChangedValuesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	findings := strings.Join(api{programs, lines}.broken(recorded, nil), "\n")
+	findings := strings.Join(api{Name: programs, lines: lines}.broken(recorded, nil), "\n")
 	for _, want := range []string{
 		"changed: minimum\tconnect_wait_ms\t1000", "changed: default\ttcp\t", "changed: default\tfamily_claim\ttid",
 		"changed: role\tGET /v1/leases\tviewer", "removed: telemetry\tmetric fitz.reconnects\t",
