@@ -749,7 +749,7 @@ clauses:
   W-22: {proof: [{test: broker/session TestWebSocketViolations}]}
   W-23: {proof: [{test: broker/session TestWebSocketViolations}, {test: broker/session TestWebSocketFragments}, {test: broker/session TestPongsPauseReading}, {test: broker/transport TestHeadsAreJudgedAlone}, {test: broker/transport FuzzWebSocketReader}]}
   W-24: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestOriginIsOne}, {test: broker/transport TestNormalizeOrigin}]}
-  W-25: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestAddressLists}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}]}
+  W-25: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestAddressVectors}, {test: sdk-templates/go/fitz TestAddressLists}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}]}
   W-26: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestOrderOfTargets}, {test: sdk-templates/go/package/tests TestLateHelloOfAnEarlierNodeWins}, {test: sdk-templates/go/package/tests TestRejectedTokenEndsTheAttempt}, {test: sdk-templates/go/package/tests TestAtMostSixteenNodesAreTriedAtOnce}]}
   W-27: {proof: [{scenario: client/CLIENT-FAILOVERS}, {test: sdk-templates/go/package/tests TestBackoffStartsOverAfterAFailoverButNotInACrashLoop}]}
   W-28: {proof: [{test: sdk-templates/go/package/tests TestUnixSocket}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}, {test: fitztest TestBrokerProcess}]}

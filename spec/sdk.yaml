@@ -12,7 +12,7 @@ acronyms: [id, ttl, kv, rpc, url, utf8, sdk, tcp, quic, http, json]      # cased
 environment:
   url: FITZ_URL
   doc: Address that a client connects to when none is given.
-  command_line:                     # of these the SDKs read only token_file, when they are given no token
+  command_line:                     # the SDKs read token_file when they are given no token, and see whether TLS is configured (W-25)
     token: {name: FITZ_TOKEN, doc: The JWT to authenticate with.}
     token_file: {name: FITZ_TOKEN_FILE, doc: File with the token.}
     authority_file: {name: FITZ_CA_FILE, doc: CA certificates in PEM to trust instead of the system's.}

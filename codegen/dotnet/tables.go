@@ -82,6 +82,9 @@ func (f *file) defaults() error {
 	f.summary("    ", "Environment variable that names the token file of a client that is given no token.")
 	f.P("    public const string TokenFileEnvironment = %s;", quoted(f.SDK.TokenFileEnv()))
 	f.P("")
+	f.summary("    ", "Environment variables that make an address without a scheme mean TLS, separated by spaces.")
+	f.P("    public const string TlsEnvironment = %s;", quoted(strings.Join(f.SDK.TLSEnvs(), " ")))
+	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)
 	}

@@ -42,7 +42,7 @@ func copyPath(folder string) string {
 // sourceImport is an import of plain source.
 var sourceImport = regexp.MustCompile(`"` + regexp.QuoteMeta(modulePath+"/"+templatesDir+"/"+sourceDir+"/") + `([a-z/-]+)"`)
 
-// withMethods begins a file that uses generated methods or their types. It compiles only in the copy, which omits the line.
+// withMethods begins a file that uses generated names of its own package. It compiles only in the copy, which omits the line.
 const withMethods = "//go:build withmethods\n\n"
 
 // Copies copies the plain Go source, which is ordinary packages there, to the packages that programs import. Tests and test data stay where

@@ -278,6 +278,9 @@ func (g sdkGen) understood() {
 
 // addresses writes what an address may leave out.
 func (g sdkGen) addresses() {
+	g.f.Add(doc("envTLS has the variables that make an address without a scheme mean TLS, separated by spaces."))
+	g.f.Const().Id("envTLS").Op("=").Lit(strings.Join(g.SDK.TLSEnvs(), " "))
+	g.f.Line()
 	g.f.Add(doc("Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		c.Id("Scheme").Op("=").Lit(g.Spec.Protocol)

@@ -516,6 +516,17 @@ func (s SDK) TokenFileEnv() string {
 	return ""
 }
 
+// TLSEnvs returns the variables that configure TLS for the command line. If one is set, an address without a scheme
+// means TLS in the SDKs too.
+func (s SDK) TLSEnvs() (names []string) {
+	for _, v := range s.CommandLine {
+		if v.Name == "authority_file" || v.Name == "server_name" || v.Name == "client_cert" {
+			names = append(names, v.Env)
+		}
+	}
+	return names
+}
+
 // EnvVariable is the name of an environment variable.
 type EnvVariable struct {
 	Named

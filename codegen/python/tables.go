@@ -73,6 +73,8 @@ func (f *file) defaults() error {
 	f.docstring("", "Environment variable with the address that a client connects to when none is given.")
 	f.P("%s = %s", f.final("TOKEN_FILE_ENV"), quoted(f.SDK.TokenFileEnv()))
 	f.docstring("", "Environment variable that names the token file of a client that is given no token.")
+	f.P("%s = %s", f.final("TLS_ENVS"), quoted(strings.Join(f.SDK.TLSEnvs(), " ")))
+	f.docstring("", "Environment variables that make an address without a scheme mean TLS, separated by spaces.")
 	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)

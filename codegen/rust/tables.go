@@ -62,6 +62,8 @@ func (f *file) defaults() error {
 	f.P("pub const URL_ENV: &str = %s;", quoted(f.SDK.URLEnv))
 	f.P("/// Environment variable that names the token file of a client that is given no token.")
 	f.P("pub const TOKEN_FILE_ENV: &str = %s;", quoted(f.SDK.TokenFileEnv()))
+	f.P("/// Environment variables that make an address without a scheme mean TLS, separated by spaces.")
+	f.P("pub const TLS_ENVS: &str = %s;", quoted(strings.Join(f.SDK.TLSEnvs(), " ")))
 	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)

@@ -61,6 +61,8 @@ func (f *file) defaults() error {
 	f.P("export const urlEnv = %s;", quoted(f.SDK.URLEnv))
 	f.P("/** Environment variable that names the token file of a client that is given no token. */")
 	f.P("export const tokenFileEnv = %s;", quoted(f.SDK.TokenFileEnv()))
+	f.P("/** Environment variables that make an address without a scheme mean TLS, separated by spaces. */")
+	f.P("export const tlsEnvs = %s;", quoted(strings.Join(f.SDK.TLSEnvs(), " ")))
 	f.P("")
 	for _, d := range f.Defaults {
 		f.setting(d)

@@ -3,11 +3,13 @@
 package fitz
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"net/url"
+	"os"
 	"regexp"
 	"runtime"
 	"strconv"
@@ -52,7 +54,17 @@ var (
 	pinForm    = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
 )
 
-// parseAddresses reads one address, or several with commas between them (W-25).
+// resolveAddresses reads the address that Connect was given, else that of the environment, else the default.
+func resolveAddresses(text string, tlsOptions bool) ([]address, error) {
+	text = cmp.Or(sdk.CleanAddress(text), sdk.CleanAddress(os.Getenv(sdk.EnvURL)), sdk.DefaultURL)
+	urls, err := sdk.CompleteAddress(text, tlsOptions || sdk.TLSInEnvironment())
+	if err != nil {
+		return nil, err
+	}
+	return parseAddresses(urls)
+}
+
+// parseAddresses reads one URL, or several with commas between them (W-25).
 func parseAddresses(text string) ([]address, error) {
 	var list []address
 	for more := true; more; {
@@ -120,7 +132,7 @@ func parseAddress(text string) (address, error) {
 		return a, errors.New("address: the port must be 1 to 65535")
 	}
 	a.hostPort = net.JoinHostPort(a.host, port)
-	a.url = u.Scheme + "://" + a.hostPort + path
+	a.url = u.Scheme + "://" + strings.ReplaceAll(a.hostPort, "%", "%25") + path // an IPv6 zone
 	return a, nil
 }
 

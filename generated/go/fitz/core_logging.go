@@ -11,6 +11,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
+const heldKeyLost = "held key was lost"
+
 // alertRecords describes the log records of alerts: events that are logged even if the program has set no logger.
 var alertRecords = map[string]struct {
 	level   slog.Level
@@ -23,6 +25,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueConsumerFailed:     {slog.LevelError, "queue consumer stopped"},
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
+	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
 	sdk.EventOutboxResent:            {slog.LevelWarn, "outbox resends messages that may already be stored"},
 	sdk.EventOutboxAbandoned:         {slog.LevelError, "outbox abandoned messages"},
 }
@@ -47,11 +50,11 @@ func (c *engine) alert(e Event, details ...any) {
 		return
 	default:
 	}
-	if e.Name != sdk.EventOutboxAbandoned {
+	if e.Name != sdk.EventOutboxAbandoned && e.Name != sdk.EventLeaseLost {
 		c.alerts.done()
 		return
 	}
-	go func() { // this is the only trace of the messages, so a full queue must not drop it
+	go func() { // this may be the only trace of the loss, so a full queue must not drop it
 		select {
 		case c.events <- n:
 		case <-c.ended:

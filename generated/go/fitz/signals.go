@@ -16,7 +16,7 @@ const slowDrain = 5 * time.Second
 
 // RunUntilSignal lets the client's consumers, RPC workers and outboxes run until the process gets SIGTERM or Ctrl-C, or
 // ctx ends. It then drains the client, which lets running handlers finish, and returns nil. A second signal closes the
-// client at once.
+// client at once. It logs a warning if no consumer or RPC worker is running when it is called.
 //
 // If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error. When it
 // returns, the client is closed and the signals have their previous effect.
@@ -25,6 +25,9 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
 	received, healthy := 0, c.queues.consumers.healthy
+	if !c.serving() && healthy.Err() == nil {
+		c.visibleLog().Warn("waiting for a signal, but no consumer or RPC worker is running")
+	}
 	select {
 	case <-signals:
 		received++
@@ -59,6 +62,14 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 		failure = cause
 	}
 	return cmp.Or(failure, err)
+}
+
+// serving reports whether a consumer or an RPC worker is running.
+func (c *Client) serving() bool {
+	for range c.rpc.workers.Range {
+		return true
+	}
+	return len(c.queues.consumers.all()) > 0
 }
 
 // logSlowDrain logs the unfinished work, because a supervisor may soon kill the process.

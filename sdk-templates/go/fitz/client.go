@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"os"
 	"sync"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -33,7 +32,8 @@ type Client struct {
 // Connect opens a client. The url is fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket,
 // with TLS fitzs://, tls:// or wss://, and unix:///path for a Unix socket. A port that is left out is that of the
 // default listener, and an empty url means that of the environment variable FITZ_URL, else DefaultURL.
-// quic://host:port needs the import of the package fitzquic.
+// quic://host:port needs the import of the package fitzquic. host:port without a scheme means TCP, or WebSocket if it
+// has a path or the port 4190, and TLS if a TLS option is given.
 //
 // For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
 // every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, in place of a CA.
@@ -44,13 +44,7 @@ type Client struct {
 // service at this port, a broker that is older than this SDK.
 func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	o, err := newOptions(opts)
-	if url == "" {
-		url = os.Getenv(sdk.EnvURL)
-	}
-	if url == "" {
-		url = sdk.DefaultURL
-	}
-	at, bad := parseAddresses(url)
+	at, bad := resolveAddresses(url, o.tls != tlsOptions{})
 	if err = errors.Join(err, bad, checkQUIC(at, o)); err != nil {
 		return nil, in(sdk.OpConnect, "", invalid(err))
 	}

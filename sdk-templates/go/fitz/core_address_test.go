@@ -1,9 +1,69 @@
 package fitz
 
 import (
+	"encoding/json"
+	"os"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
 )
+
+// meaning writes an address as the vectors do.
+func meaning(a address) string {
+	scheme, path := map[bool]string{false: "tcp://", true: "tls://"}[a.tls], ""
+	switch {
+	case a.socket != "":
+		return "unix://" + a.socket
+	case a.websocket:
+		parts := strings.SplitN(a.url, "/", 4)
+		scheme, path = parts[0]+"//", "/"+parts[3]
+	}
+	if a.pin != "" {
+		scheme += a.pin + "@"
+	}
+	return scheme + a.hostPort + path
+}
+
+// W-25: all SDKs run these vectors.
+func TestAddressVectors(t *testing.T) {
+	var vectors []struct {
+		Text, Error string
+		TLS         bool
+		Means       []string
+	}
+	data, err := os.ReadFile("../../../conformance/vectors/testdata/addresses.json")
+	if err == nil {
+		err = json.Unmarshal(data, &vectors)
+	}
+	if err != nil || len(vectors) == 0 {
+		t.Fatal(len(vectors), err)
+	}
+	for _, v := range vectors {
+		list, err := resolveAddresses(v.Text, v.TLS)
+		var got []string
+		for _, a := range list {
+			got = append(got, meaning(a))
+		}
+		if !slices.Equal(got, v.Means) ||
+			err != nil && (!strings.Contains(err.Error(), v.Error) || strings.Contains(err.Error(), "secret")) {
+			t.Errorf("%q: %q, %v, want %q%s", v.Text, got, err, v.Means, v.Error)
+		}
+	}
+}
+
+func TestAddressOfTheEnvironment(t *testing.T) {
+	for _, c := range []struct{ url, caFile, want string }{
+		{"h:1\r", "", "tcp://h:1"}, {"h:1", "ca.pem", "tls://h:1"}, {`""`, "ca.pem", "tcp://localhost:4191"},
+	} {
+		t.Setenv(sdk.EnvURL, c.url)
+		t.Setenv("FITZ_CA_FILE", c.caFile)
+		if list, err := resolveAddresses("", false); err != nil || meaning(list[0]) != c.want {
+			t.Errorf("%+v: %v, %v", c, list, err)
+		}
+	}
+}
 
 func TestAddressLists(t *testing.T) {
 	for text, want := range map[string]string{

@@ -95,7 +95,11 @@ func (h *HeldKey) lose(why string, cause error) bool {
 	if !h.finish(how) {
 		return false
 	}
-	h.claim.event("held key was lost", sdk.EventLeaseLost, how)
+	if cause == errClosed { // the program's own doing, so no warning
+		h.claim.event(heldKeyLost, sdk.EventLeaseLost, how)
+	} else {
+		h.engine.alert(Event{Name: sdk.EventLeaseLost, Route: h.Route(), Err: how}, "key", h.Key())
+	}
 	return true
 }
 

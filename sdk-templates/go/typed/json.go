@@ -20,6 +20,7 @@ import (
 //   - Invalid UTF-8 is an error, and is not replaced.
 //   - A struct whose fields are all unexported is an error, and is not written as {}.
 //   - An integer that a float64 would round does not decode into an any.
+//   - A member whose name differs from a field's only in case is read only if no member has the exact name.
 //
 // Unknown fields are ignored. Without a tag a field is written with its Go name, which other languages do not expect.
 type JSON[T any] struct{}
@@ -56,8 +57,16 @@ func (JSON[T]) Decode(body []byte) (none T, _ error) {
 	if err != nil {
 		return none, err
 	}
-	if err := (decodeWalk{leaves: failure != nil}).check(tree, reflect.TypeFor[T]()); err != nil {
+	walk := decodeWalk{leaves: failure != nil, shadows: new(bool)}
+	if err := walk.check(tree, reflect.TypeFor[T]()); err != nil {
 		return none, err
+	}
+	if *walk.shadows {
+		if body, err = eraseShadowed(body, tree, reflect.TypeFor[T]()); err != nil {
+			return none, err
+		}
+		value = none
+		failure = json.Unmarshal(body, &value)
 	}
 	if failure != nil {
 		return none, failure

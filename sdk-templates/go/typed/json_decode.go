@@ -18,7 +18,8 @@ var (
 // decodeWalk compares parsed JSON with a type. It finds missing and null fields, which encoding/json accepts, and the
 // place of an error, which encoding/json does not report for times, bytes and lists.
 type decodeWalk struct {
-	leaves bool // it also decodes each single value, to find the one that has failed
+	leaves  bool  // it also decodes each single value, to find the one that has failed
+	shadows *bool // is set if a struct's object has a shadowed member
 }
 
 func (w decodeWalk) check(value any, t reflect.Type) *fieldError {
@@ -53,7 +54,11 @@ func (w decodeWalk) check(value any, t reflect.Type) *fieldError {
 }
 
 func (w decodeWalk) checkStruct(object map[string]any, t reflect.Type) *fieldError {
-	for _, f := range fieldsOf(t) {
+	fields := fieldsOf(t)
+	for key := range object {
+		*w.shadows = *w.shadows || shadowed(object, fields, key)
+	}
+	for _, f := range fields {
 		value, present := member(object, f.name)
 		optional := f.omitted || f.indirect || canBeNil(f.typ)
 		switch {
@@ -70,7 +75,7 @@ func (w decodeWalk) checkStruct(object map[string]any, t reflect.Type) *fieldErr
 	return nil
 }
 
-// member looks a name up as encoding/json does, whatever its case.
+// member returns the member with exactly that name, or else one whose name differs in case.
 func member(object map[string]any, name string) (value any, present bool) {
 	if value, present = object[name]; present {
 		return value, true

@@ -2,42 +2,29 @@ package main
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/internal/input"
 )
 
-// brokerURL completes the address of --url, or each one of a list without schemes and paths.
+// brokerURL completes the address of --url as the SDK does. An invalid one stays as it is, so that only a command that
+// connects fails.
 func (s *security) brokerURL(text string) string {
-	members := []string{text}
-	if !strings.Contains(text, "/") {
-		members = strings.Split(input.Clean(text), ",")
-	}
-	for i, member := range members {
-		members[i] = input.URL(member, s.brokerScheme)
-	}
-	return cmp.Or(strings.Join(members, ","), fitz.DefaultURL) // an empty variable counts as not set
-}
-
-// brokerScheme is the scheme of an address without one: TCP, or WebSocket if it has a path or that port.
-func (s *security) brokerScheme(port, path string) string {
-	if path != "" || port == sdk.WebSocketPort {
-		return s.withTLS("ws")
-	}
-	return s.withTLS(sdk.Scheme)
+	text = cmp.Or(sdk.CleanAddress(text), fitz.DefaultURL) // an empty variable counts as not set
+	urls, _ := sdk.CompleteAddress(text, s.usesTLS())
+	return cmp.Or(urls, text)
 }
 
 // adminURL completes the address of --admin.
 func (s *security) adminURL(text string) string {
-	return cmp.Or(input.URL(text, func(_, _ string) string { return s.withTLS("http") }), defaultAdminURL)
+	scheme := "http"
+	if s.usesTLS() {
+		scheme = "https"
+	}
+	return cmp.Or(input.URL(text, func(_, _ string) string { return scheme }), defaultAdminURL)
 }
 
-// withTLS returns the TLS form of a scheme if any TLS flag is set, so that a token is not sent in clear text then.
-func (s *security) withTLS(scheme string) string {
-	if s.CAFile != "" || s.ServerName != "" || s.ClientCert != "" {
-		return scheme + "s"
-	}
-	return scheme
-}
+// usesTLS reports whether any TLS flag is set. An address without a scheme then means TLS, so that a token is not sent
+// in clear text.
+func (s *security) usesTLS() bool { return s.CAFile != "" || s.ServerName != "" || s.ClientCert != "" }

@@ -19,6 +19,8 @@ pub const WEBSOCKET_PATH: &str = "/ws";
 pub const URL_ENV: &str = "FITZ_URL";
 /// Environment variable that names the token file of a client that is given no token.
 pub const TOKEN_FILE_ENV: &str = "FITZ_TOKEN_FILE";
+/// Environment variables that make an address without a scheme mean TLS, separated by spaces.
+pub const TLS_ENVS: &str = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT";
 
 pub const CONNECT_TIMEOUT: Duration = Duration::from_millis(10000);
 pub const REQUEST_TIMEOUT: Duration = Duration::from_millis(10000); // sdk_request_timeout_ms

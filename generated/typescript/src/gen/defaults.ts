@@ -16,6 +16,8 @@ export const webSocketPath = '/ws';
 export const urlEnv = 'FITZ_URL';
 /** Environment variable that names the token file of a client that is given no token. */
 export const tokenFileEnv = 'FITZ_TOKEN_FILE';
+/** Environment variables that make an address without a scheme mean TLS, separated by spaces. */
+export const tlsEnvs = 'FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT';
 
 export const connectTimeoutMs = 10000;
 export const requestTimeoutMs = 10000; // sdk_request_timeout_ms

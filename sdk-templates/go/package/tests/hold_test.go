@@ -205,8 +205,12 @@ func TestLossOfAHeldKeyNamesIt(t *testing.T) {
 		if text := held.Err().Error(); !strings.Contains(text, keyspace) || !strings.Contains(text, `held key "leader"`) {
 			t.Error(text)
 		}
-		log.want(t, 1, `msg="held key was lost" route=`+keyspace)
+		log.want(t, 1, `level=WARN msg="held key was lost" route=`+keyspace)
 		log.want(t, 1, "key=leader")
 		log.want(t, 0, "fitz.lease")
+		holdLeader(t, c)
+		must(t, c.Close())
+		synctest.Wait()
+		log.want(t, 1, "level=WARN") // closing the client is no cause for a warning
 	})
 }

@@ -249,3 +249,32 @@ func TestJSONWritesNilCollectionsAsEmptyWithoutChangingTheValue(t *testing.T) {
 		t.Errorf("the caller's value became %#v", inner)
 	}
 }
+
+// PL-03: a member that differs from a field in case is an unknown field if another member has the exact name.
+func TestExactFieldNameWins(t *testing.T) {
+	type item struct {
+		ID int `json:"id"`
+	}
+	type order struct {
+		item
+		Lines []*item         `json:"lines,omitempty"`
+		ByKey map[string]item `json:"by_key,omitempty"`
+		Raw   json.RawMessage `json:"raw,omitempty"`
+		Upper int             `json:"N,omitempty"`
+		Lower int             `json:"n,omitempty"`
+	}
+	for body, want := range map[string]string{
+		`{"id":1,"ID":2}`:                      `{"id":1}`,
+		`{ "ID" : "x" , "id":1, "\u0049d":[]}`: `{"id":1}`,
+		`{"ID":2}`:                             `{"id":2}`,
+		`{"id":1,"n":2,"N":3}`:                 `{"id":1,"N":3,"n":2}`,
+		`{"id":1,"LINES":[{"id":2,"Id":3},null,{"ID":4}]}`:     `{"id":1,"lines":[{"id":2},null,{"id":4}]}`,
+		`{"id":1,"by_key":{"a":{"id":2,"ID":3},"A":{"id":4}}}`: `{"id":1,"by_key":{"A":{"id":4},"a":{"id":2}}}`,
+		`{"id":1,"ID":2,"raw":{"id":1e400,"ID":4}}`:            `{"id":1,"raw":{"id":1e400,"ID":4}}`,
+	} {
+		value, err := typed.JSON[order]{}.Decode([]byte(body))
+		if got, _ := json.Marshal(value); err != nil || string(got) != want {
+			t.Errorf("%s: %s, %v, want %s", body, got, err, want)
+		}
+	}
+}

@@ -260,6 +260,23 @@ func TestRunUntilSignalFailsWithAClosedClient(t *testing.T) {
 	wantCode(t, c.RunUntilSignal(t.Context()), fitz.ErrConnClosed)
 }
 
+// Q-35
+func TestRunningNothingUntilASignalIsLogged(t *testing.T) {
+	var log logBook
+	broker := fitztest.Start(t)
+	idle, consuming, serving := connect(t, broker, log.option()), connect(t, broker, log.option()), connect(t, broker, log.option())
+	consume(t, consuming, nil, returnOnCancel)
+	answer := func(context.Context, *fitz.RPCRequest) ([]byte, error) { return nil, nil }
+	_, err := serving.RPC().Serve(t.Context(), "rpc://r/a/**", answer, nil)
+	must(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	for _, c := range []*fitz.Client{idle, consuming, serving} {
+		must(t, c.RunUntilSignal(ctx))
+		log.want(t, 1, `level=WARN msg="waiting for a signal, but no consumer or RPC worker is running"`)
+	}
+}
+
 func TestSlowDrainIsLogged(t *testing.T) {
 	records, log := io.Pipe()
 	broker, clock := fitztest.Start(t, fitztest.WithPersistentData()), fitztest.NewClock()

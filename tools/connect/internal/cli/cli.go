@@ -74,8 +74,7 @@ func (b broker) connect(ctx context.Context, options ...fitz.Option) (*fitz.Clie
 	if b.ClientCert != "" || b.ClientKey != "" {
 		options = append(options, fitz.WithClientCertificate(b.ClientCert, b.ClientKey))
 	}
-	address := input.URL(cmp.Or(b.URL, fitz.DefaultURL), func(_, _ string) string { return "fitz" })
-	return fitz.Connect(ctx, address, options...)
+	return fitz.Connect(ctx, cmp.Or(b.URL, fitz.DefaultURL), options...)
 }
 
 // inFamily names the family of a session. Only the admin interface, which this program does not use, knows the number

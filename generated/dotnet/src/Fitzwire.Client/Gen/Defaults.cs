@@ -23,6 +23,9 @@ internal static class Defaults
     /// <summary>Environment variable that names the token file of a client that is given no token.</summary>
     public const string TokenFileEnvironment = "FITZ_TOKEN_FILE";
 
+    /// <summary>Environment variables that make an address without a scheme mean TLS, separated by spaces.</summary>
+    public const string TlsEnvironment = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT";
+
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(10000); // sdk_request_timeout_ms
     public const int MaxFrame = 1048576; // sdk_frame_recv_max

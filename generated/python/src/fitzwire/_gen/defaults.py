@@ -20,6 +20,8 @@ URL_ENV: Final = "FITZ_URL"
 """Environment variable with the address that a client connects to when none is given."""
 TOKEN_FILE_ENV: Final = "FITZ_TOKEN_FILE"
 """Environment variable that names the token file of a client that is given no token."""
+TLS_ENVS: Final = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT"
+"""Environment variables that make an address without a scheme mean TLS, separated by spaces."""
 
 CONNECT_TIMEOUT: Final = 10.0
 REQUEST_TIMEOUT: Final = 10.0  # sdk_request_timeout_ms
