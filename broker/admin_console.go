@@ -1,11 +1,16 @@
 package broker
 
 import (
+	"context"
+	"encoding/base64"
+
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/internal/connectors"
 )
 
 // console returns what the admin interface needs to show who does what.
@@ -15,6 +20,21 @@ func (in *instance) console() admin.Console {
 		RPCRoutes: in.rpc.Routes, Keys: in.kv.Keys, Messages: in.queue.Messages, Records: in.stream.Records,
 		Connectors: in.connectors,
 	}
+}
+
+func (in *instance) overview() adminapi.Overview {
+	facts := overviewFacts{
+		Status: in.Status(), Cluster: in.role.describeCluster(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
+		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
+		Stranded: in.queue.StrandedQueues(),
+		Usage: func(family uint32, use func(name string, used, limit int64)) {
+			for _, d := range in.inspected() {
+				d.Usage(family, use)
+			}
+		},
+	}
+	facts.Stopped, facts.NearRetention = in.consumer.Troubles()
+	return overviewOf(&facts)
 }
 
 // inspected returns the domains in which sessions hold something, the most contended things first.
@@ -52,4 +72,19 @@ func (in *instance) inspect(s *session.Session, room int) adminapi.SessionHoldin
 	item := s.Describe()
 	item.Holds, item.Owners = h.Holds, append([]string{}, h.Owners...)
 	return adminapi.SessionHoldings{Session: item, Holdings: h.Items, Truncated: h.Truncated}
+}
+
+// connectors yields the reports of fitz-connect in a family, for the names that follow after. It skips keys that are
+// not names.
+func (in *instance) connectors(ctx context.Context, family uint32, after string, yield func(adminapi.Connector) bool) error {
+	keyspace, err := route.KV.ParseRoute(connectors.Statuses)
+	if err != nil {
+		return err
+	}
+	now := in.Clock.Wall()
+	return in.kv.Keys(ctx, family, keyspace, nil, []byte(after+"\x00"), connectors.StatusBytesMax+1, func(k adminapi.KVKey) bool {
+		name, _ := base64.StdEncoding.DecodeString(k.Key) // Keys has encoded both
+		value, _ := base64.StdEncoding.DecodeString(k.Value)
+		return !connectors.ValidName(string(name)) || yield(connectors.Read(string(name), value, now))
+	})
 }

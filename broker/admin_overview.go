@@ -6,8 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -21,30 +24,39 @@ const (
 	nearlyFull = 0.8
 )
 
-// overview returns what needs attention, and the fullest limits.
-func (in *instance) overview() adminapi.Overview {
-	status := in.status()
+// overviewFacts are what a broker reports about itself.
+type overviewFacts struct {
+	Status adminapi.Status
+	// Usage calls use with each limit of a family.
+	Usage                  func(family uint32, use func(name string, used, limit int64))
+	Cluster                adminapi.Cluster
+	Vault                  []vault.Status
+	Now                    time.Time
+	WithDeadLetters        []uint32 // families
+	Failing                []queue.Failing
+	Stranded               []queue.Stranded
+	Stopped, NearRetention []consumer.Trouble
+}
+
+// overviewOf returns what needs attention, and the fullest limits.
+func overviewOf(f *overviewFacts) adminapi.Overview {
 	process := fullness{}
-	for _, bound := range status.Bounds {
+	for _, bound := range f.Status.Bounds {
 		process.use(bound.Name, int64(bound.Used), int64(bound.Limit))
 	}
 	o := adminapi.Overview{Health: adminapi.OverviewHealthOk, Limits: process.fullest(0)}
-	for _, t := range status.Tenants {
+	for _, t := range f.Status.Tenants {
 		family := fullness{}
 		family.use(settings.SettingStorageQuota.Name, int64(t.StorageBytes), int64(t.StorageQuotaBytes))
-		for _, d := range in.inspected() {
-			d.Usage(t.Family, family.use)
-		}
+		f.Usage(t.Family, family.use)
 		o.Limits = append(o.Limits, family.fullest(t.Family)...)
 	}
-	cluster := in.role.describeCluster()
-	o.Findings = findingsOf(&status, o.Limits, in.queue.FamiliesWithDeadLetters(), cluster.Nodes)
-	expired, notRenewed := in.host.vaultFindings()
-	o.Findings = append(slices.Insert(o.Findings, 0, expired...), notRenewed...)
-	o.Findings = append(o.Findings, differenceFindings(cluster)...)
-	o.Findings = append(o.Findings, failingFindings(in.queue.FailingQueues())...)
-	o.Findings = append(o.Findings, strandedFindings(in.queue.StrandedQueues())...)
-	o.Findings = append(o.Findings, consumerFindings(in.consumer.Troubles())...)
+	expired, notRenewed := vaultFindings(f.Vault, f.Now)
+	o.Findings = append([]adminapi.Finding{}, slices.Concat( // never nil, which JSON would show as null
+		expired, findingsOf(&f.Status, o.Limits, f.WithDeadLetters, f.Cluster.Nodes), notRenewed,
+		differenceFindings(f.Cluster), failingFindings(f.Failing), strandedFindings(f.Stranded),
+		consumerFindings(f.Stopped, f.NearRetention),
+	)...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity
 	}
@@ -75,7 +87,7 @@ func usedShare(l adminapi.LimitUse) float64 { return float64(l.Used) / float64(l
 // findingsOf returns what needs attention, critical findings first.
 func findingsOf(s *adminapi.Status, limits []adminapi.LimitUse, withDeadLetters []uint32, nodes []adminapi.ClusterNode) []adminapi.Finding {
 	const warning, critical = adminapi.FindingSeverityWarning, adminapi.FindingSeverityCritical
-	found := map[string][]adminapi.Finding{critical: {}}
+	found := map[string][]adminapi.Finding{}
 	add := func(severity, kind, format string, args ...any) {
 		found[severity] = append(found[severity], adminapi.Finding{Severity: severity, Kind: kind, Message: fmt.Sprintf(format, args...)})
 	}
@@ -126,16 +138,38 @@ func findingsOf(s *adminapi.Status, limits []adminapi.LimitUse, withDeadLetters 
 
 // differenceFindings returns a warning for each difference between a cluster's nodes.
 func differenceFindings(c adminapi.Cluster) (found []adminapi.Finding) {
-	add := func(message string) {
-		found = append(found, adminapi.Finding{Severity: adminapi.FindingSeverityWarning, Kind: adminapi.FindingKindState, Message: message})
-	}
 	if c.RetentionPaused {
-		add("retention is paused, because no majority of the nodes has the leader's stream_retention")
+		const paused = "retention is paused, because no majority of the nodes has the leader's stream_retention"
+		found = append(found, newWarning(adminapi.FindingKindState, paused))
 	}
 	for _, d := range c.Differences {
-		add(d.Message)
+		found = append(found, newWarning(adminapi.FindingKindState, d.Message))
 	}
 	return found
+}
+
+func newWarning(kind, message string) adminapi.Finding {
+	return adminapi.Finding{Severity: adminapi.FindingSeverityWarning, Kind: kind, Message: message}
+}
+
+// vaultFindings returns the findings about sources that cannot be renewed. An expired certificate is critical.
+func vaultFindings(statuses []vault.Status, now time.Time) (critical, warnings []adminapi.Finding) {
+	for _, s := range statuses {
+		if s.Failure == nil {
+			continue
+		}
+		f := newWarning(adminapi.FindingKindState, fmt.Sprintf("secret store: %s is not renewed: %v", s.Source, s.Failure))
+		if !s.Until.IsZero() {
+			f.Message += "; the certificate in service is valid until " + s.Until.Format(time.RFC3339)
+			if now.After(s.Until) {
+				f.Severity = adminapi.FindingSeverityCritical
+				critical = append(critical, f)
+				continue
+			}
+		}
+		warnings = append(warnings, f)
+	}
+	return critical, warnings
 }
 
 // failingFindings returns the warnings about failing queues.
@@ -161,22 +195,39 @@ func strandedFindings(stranded []queue.Stranded) []adminapi.Finding {
 	})
 }
 
+// consumerFindings returns the warnings about stream consumers that are about to miss records, and
+// about those that have stopped.
+func consumerFindings(stopped, nearRetention []consumer.Trouble) []adminapi.Finding {
+	describe := func(problem func(consumer.Trouble) string) func(consumer.Trouble) (uint32, string) {
+		return func(t consumer.Trouble) (uint32, string) {
+			message := fmt.Sprintf("the stream consumer of %q in family %d %s", t.Queue, t.Family, problem(t))
+			if t.Consumers > 1 {
+				message += fmt.Sprintf("; %s this problem", counted(t.Consumers-1, "more has", "more have"))
+			}
+			return t.Family, message
+		}
+	}
+	behind := familyFindings(adminapi.FindingKindUnreadRecords, "stream consumers may also miss records in ",
+		nearRetention, describe(func(t consumer.Trouble) string {
+			return fmt.Sprintf("may miss records: its unread ones take %d%% of a stream's retention", t.RetentionPercent)
+		}))
+	return append(behind, familyFindings(adminapi.FindingKindStoppedConsumers, "stream consumers have also stopped in ",
+		stopped, describe(func(t consumer.Trouble) string { return "has stopped: " + t.Reason }))...)
+}
+
 // familyFindings returns a warning for each of the first families, and one that begins with also
 // for the rest.
 func familyFindings[T any](kind, also string, families []T, describe func(T) (family uint32, message string)) (found []adminapi.Finding) {
-	add := func(message string) {
-		found = append(found, adminapi.Finding{Severity: adminapi.FindingSeverityWarning, Kind: kind, Message: message})
-	}
 	var rest []uint32
 	for i, x := range families {
 		if family, message := describe(x); i < familiesNamed {
-			add(message)
+			found = append(found, newWarning(kind, message))
 		} else {
 			rest = append(rest, family)
 		}
 	}
 	if len(rest) > 0 {
-		add(also + nameFamilies(rest))
+		found = append(found, newWarning(kind, also+nameFamilies(rest)))
 	}
 	return found
 }

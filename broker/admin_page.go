@@ -1,50 +1,20 @@
 package broker
 
 import (
-	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/config"
-	"github.com/fitzwire/fitz/broker/session"
-	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// page returns how the live page of an admin listener gets its sessions.
-func (in *instance) page(l config.Listener) admin.Page {
-	accessOf := func(holder admin.Holder) adminapi.PageAccess { return in.host.pageAccess(l, holder) }
-	return admin.Page{Access: accessOf, Upgrade: func(w http.ResponseWriter, r *http.Request, holder admin.Holder,
-		valid func() bool) error {
-		access := accessOf(holder)
-		door := session.Door{Name: l.Name, ReadOnly: true, Admin: session.AdminToken{
-			Name: holder.Name, Family: holder.Family, LeasesOnly: !holder.Has(settings.AdminRoleOperator), Valid: valid,
-		}}
-		if access.Auth == adminapi.PageAccessAuthToken {
-			door.Authority = in.host.keys.authority
-		}
-		accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
-		switch {
-		case access.Auth == adminapi.PageAccessAuthNone:
-			return errors.New(access.Problem)
-		case !in.ready():
-			return errors.New("the broker is not accepting new sessions")
-		case !accepted.Move(in.acceptor.slots, in.acceptor.preauth): // open pages must not take the connections of health checks
-			return errors.New("the broker is at connections_max")
-		}
-		in.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
-		return nil
-	}}
-}
-
-// pageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
-func (h *host) pageAccess(l config.Listener, holder admin.Holder) adminapi.PageAccess {
+// PageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
+func (h *host) PageAccess(l config.Listener, holder admin.Holder) adminapi.PageAccess {
 	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: h.adminTokenUse(l)}
 	access.Name, access.Role, access.Family = holder.Name, holder.Role, holder.Family
 	exists := func(has func(config.Listener) bool) bool {
-		return slices.ContainsFunc(h.doors, func(d *door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
+		return slices.ContainsFunc(h.Doors, func(d *door) bool { return d.Config.Transport == config.TransportWebSocket && has(d.Config) })
 	}
 	switch {
 	case !holder.Has(settings.AdminPaths[settings.AdminPathPageSession].Role):
@@ -70,7 +40,7 @@ func (h *host) adminTokenUse(l config.Listener) string {
 	switch {
 	case !h.keys.hasAdminTokens():
 		return adminapi.PageAccessAdminTokenNone
-	case h.config.AdminOpenReads && l.Loopback():
+	case h.Config.AdminOpenReads && l.Loopback():
 		return adminapi.PageAccessAdminTokenOptional
 	}
 	return adminapi.PageAccessAdminTokenRequired
@@ -82,4 +52,15 @@ func requiredCA(l config.Listener) string {
 		return ""
 	}
 	return l.TLS.ClientCAFile
+}
+
+// Asks reports whether clients of a listener must show a token.
+func (h *host) Asks(l config.Listener) string {
+	if l.Auth == config.AuthToken || l.Transport == config.TransportAdmin && h.adminTokenUse(l) == adminapi.PageAccessAdminTokenRequired {
+		return adminapi.ListenerAuthToken
+	}
+	if l.Auth == config.AuthPeer {
+		return adminapi.ListenerAuthPeer
+	}
+	return adminapi.ListenerAuthAnonymous
 }

@@ -2,59 +2,41 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net"
 	"net/http"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/lease"
-	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/revocation"
+	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// adminOptions returns the options that every admin interface has, whether it answers or forwards.
-func (a *acceptor) adminOptions(d *door) admin.Options {
-	return admin.Options{
-		Log: a.log, Refused: a.adminRefused, Token: a.keys.adminToken, OpenReads: a.config.AdminOpenReads,
-		Named: a.keys.namedTokens, Audit: a.audit,
-		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), AnyHost: !d.config.Loopback(),
-	}
-}
-
-// serveAdmin serves an admin listener. It counts the requests, so that the store is not closed under one.
-func (a *acceptor) serveAdmin(listener net.Listener, handler http.Handler) {
-	a.admins = append(a.admins, a.serveHTTP(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !a.administering.enter() {
-			panic(http.ErrAbortHandler) // its connection is closed already
-		}
-		defer a.administering.leave()
-		// With a long send buffer a write resumes only after megabytes, so a slow reader would seem to have stalled.
-		transport.LimitUnsent(r.Context().Value(acceptedKey{}).(*transport.Accepted).Raw(), bounds.SessionUnsentBytes)
-		handler.ServeHTTP(w, r)
-	})))
-}
-
-// adminRefused counts a request that the admin interface refused.
-func (a *acceptor) adminRefused(reason string) {
-	a.observed.broker.AdminRefusalsTotal.WithLabelValues(reason).Inc()
-}
 
 // admin returns the admin interface of a listener.
 func (in *instance) admin(d *door) http.Handler {
-	o := in.acceptor.adminOptions(d)
-	o.Ready, o.Metrics, o.Status = in.ready, in.scraper, in.status
+	o := in.acceptor.AdminOptions(d)
+	o.Ready, o.Metrics, o.Status = in.ready, in.metrics, in.Status
 	o.Inventory, o.Subscriptions, o.Workers = in.inventory, in.notice.Subscriptions, in.rpc.Workers
-	o.Page, o.Console = in.page(d.config), in.console()
-	o.Revocations, o.Families = in.adminRevocations(), in.adminFamilies()
+	o.Page, o.Console = in.page(d.Config), in.console()
+	o.Revocations = admin.Revocations{List: in.revocations.InForce, Add: in.revoke, Remove: in.revocations.Remove}
+	o.Families = admin.Families{Manager: in.familyManager, Describe: in.tenant}
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
 		Retention: in.stream.Settings,
 		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,
 		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll,
 		Cancel: in.queue.CancelWaiting, Consumers: in.consumer.Consumers,
-		Jobs: in.jobControl(),
+		Jobs: admin.JobControl{
+			SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished,
+		},
 	}
 	return in.role.adminHandler(o)
 }
@@ -67,4 +49,59 @@ func (in *instance) inventory(ctx context.Context, family uint32, selector patte
 			AcquiredAt: item.AcquiredAt, ExpiresInSeconds: item.ExpiresIn, Renewals: item.Renewals,
 		})
 	})
+}
+
+// page returns how the live page of an admin listener gets its sessions.
+func (in *instance) page(l config.Listener) admin.Page {
+	accessOf := func(holder admin.Holder) adminapi.PageAccess { return in.host.PageAccess(l, holder) }
+	return admin.Page{Access: accessOf, Upgrade: func(w http.ResponseWriter, r *http.Request, holder admin.Holder,
+		valid func() bool) error {
+		access := accessOf(holder)
+		door := in.host.SessionDoor(config.Listener{Name: l.Name, Auth: access.Auth})
+		door.ReadOnly, door.Admin = true, session.AdminToken{
+			Name: holder.Name, Family: holder.Family, LeasesOnly: !holder.Has(settings.AdminRoleOperator), Valid: valid,
+		}
+		accepted := acceptedOf(r.Context())
+		switch {
+		case access.Auth == adminapi.PageAccessAuthNone:
+			return errors.New(access.Problem)
+		case !in.ready():
+			return errors.New("the broker is not accepting new sessions")
+		case !accepted.Move(in.acceptor.Slots, in.acceptor.Preauth): // open pages must not take the connections of health checks
+			return errors.New("the broker is at connections_max")
+		}
+		in.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
+		return nil
+	}}
+}
+
+func (in *instance) setPolicy(
+	ctx context.Context, family uint32, r pattern.Route, change wire.QueueConfigureRequest,
+) error {
+	err := in.queue.SetPolicy(ctx, family, r, change)
+	if errors.As(err, new(queue.PolicyError)) {
+		return admin.InvalidPolicy(err)
+	}
+	return err
+}
+
+// heldGroups fails while the store is not open, because its queues would look empty.
+func (in *instance) heldGroups(family uint32, r pattern.Route, limit int) ([]adminapi.HeldGroup, error) {
+	if err := in.queue.Available(store.Reading); err != nil {
+		return nil, err
+	}
+	groups, _ := in.queue.HeldGroups(family, r, limit)
+	return groups, nil
+}
+
+// revoke stores a revocation, and then closes the sessions that it covers.
+func (in *instance) revoke(target revocation.Target, duration time.Duration) (adminapi.Revoked, error) {
+	stored, err := in.revocations.Add(target, duration)
+	if err != nil {
+		return adminapi.Revoked{}, err
+	}
+	return adminapi.Revoked{
+		Revocation: stored, Sessions: in.hub.CloseRevoked(target.Family),
+		Durable: in.store.Status().Kind != config.StorageMemory,
+	}, nil
 }

@@ -6,21 +6,20 @@ import (
 	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/fitzwire/fitz/broker/config"
 )
 
-// WithBindErrors makes binding a listener fail with what fail returns for its name, unless that is 0.
-func WithBindErrors(fail func(listener string) syscall.Errno) Option {
+// WithBindErrors makes binding a TCP address fail with what fail returns for it, unless that is 0.
+func WithBindErrors(fail func(address string) syscall.Errno) Option {
 	return option(func(s *setup) {
-		s.listen = func(ctx context.Context, l config.Listener) ([]net.Listener, error) {
-			if errno := fail(l.Name); errno != 0 {
-				return nil, bindError(l, errno)
+		listen := s.ListenTCP
+		s.ListenTCP = func(ctx context.Context, address string) (net.Listener, error) {
+			if errno := fail(address); errno != 0 {
+				return nil, errno
 			}
-			return listen(ctx, l)
+			return listen(ctx, address)
 		}
 	})
 }
 
 // Registerer takes further metrics.
-func (b *Broker) Registerer() prometheus.Registerer { return b.host.observed.registry }
+func (b *Broker) Registerer() prometheus.Registerer { return b.host.Acceptor.Metrics.Registry }

@@ -2,30 +2,75 @@ package broker
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/config"
-	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
+// frontNode has the fields of broker.Node.
+type frontNode struct {
+	State      func() string
+	Cluster    admin.Cluster
+	Sample     func()
+	DialLeader func(ctx context.Context, listener config.Listener, client net.Conn) (net.Conn, error)
+}
+
+// frontServer answers for a node at its host's listeners.
+type frontServer struct {
+	Host *host
+	Node frontNode
+	// Lifetime is the acceptor of the lifetime that runs on this node, if one does.
+	Lifetime atomic.Pointer[acceptor]
+}
+
+// Serve starts the admin interface, and the answer to WebSocket clients whose listener the leader has
+// rejected. Their connections come from Pass of the host's acceptor.
+func (f *frontServer) Serve() {
+	a := f.Host.Acceptor
+	a.Metrics.Sample = func() bool {
+		f.Node.Sample()
+		return f.Node.State() == adminapi.StatusStateReady
+	}
+	for _, d := range a.Doors {
+		if d.IsAdmin() {
+			a.ServeAdmin(a.Listen(d), f.admin(d))
+		}
+	}
+	probes := admin.Probes(f.Node.State)
+	delete(probes, settings.AdminPathReadyz) // the node is alive, but this port serves nobody
+	a.ServePassed(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if probe := probes[r.URL.Path]; probe != nil {
+			probe.ServeHTTP(w, r)
+			return
+		}
+		admin.ListenerMismatch(w)
+	}))
+}
+
 // authClosed is the authentication of a live page that gets no session.
 const authClosed = "closed"
 
-// Listener returns the listener with a name, as far as the leader enforces it (CL-19). Each node checks
-// its admin listeners' TLS and admin token itself, which leaves the authentication of the live page's sessions.
-func (f *Front) Listener(name string) (l config.Listener, found bool) {
-	i := slices.IndexFunc(f.host.doors, func(d *door) bool { return d.config.Name == name })
+// Listener is broker.Front.Listener.
+func (f *frontServer) Listener(name string) (l config.Listener, found bool) {
+	i := slices.IndexFunc(f.Host.Doors, func(d *door) bool { return d.Config.Name == name })
 	if i < 0 {
 		return l, false
 	}
-	l = f.host.doors[i].config
+	l = f.Host.Doors[i].Config
 	if l.Transport == config.TransportAdmin {
-		l.Auth, l.TLS = f.host.pageAccess(l, admin.Root).Auth, nil
+		l.Auth, l.TLS = f.Host.PageAccess(l, admin.Root).Auth, nil
 		if l.Auth == adminapi.PageAccessAuthNone {
 			l.Auth = authClosed
 		}
@@ -33,33 +78,69 @@ func (f *Front) Listener(name string) (l config.Listener, found bool) {
 	return l, true
 }
 
-// serveMismatches starts the servers behind AnswerMismatch.
-func (f *Front) serveMismatches() {
-	a := f.host.acceptor
-	probes := admin.Probes(f.node.State)
-	delete(probes, settings.AdminPathReadyz) // the node is alive, but this port serves nobody
-	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if probe := probes[r.URL.Path]; probe != nil {
-			probe.ServeHTTP(w, r)
+// admin returns a listener's admin interface, which forwards the requests that need the leader.
+func (f *frontServer) admin(d *door) http.Handler {
+	a := f.Host.Acceptor
+	options := a.AdminOptions(d)
+	options.Metrics = prometheus.GathererFunc(f.gather)
+	options.Cluster, options.Refused = f.Node.Cluster, f.refused
+	forwardAs := func(l config.Listener) http.Handler {
+		return admin.Forwarding(options, admin.Probes(f.Node.State), func(ctx context.Context) (net.Conn, error) {
+			return f.Node.DialLeader(ctx, l, acceptedOf(ctx))
+		})
+	}
+	l, _ := f.Listener(d.Config.Name)
+	sessions := forwardAs(l)
+	l.Auth = config.AuthAnonymous // other requests open no session, and a handover must work while the nodes differ
+	requests := forwardAs(l)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == settings.AdminPathPageSession { // open pages must not take the connections of health checks
+			accepted := acceptedOf(r.Context())
+			if !accepted.Move(a.Slots, a.Preauth) {
+				panic(http.ErrAbortHandler)
+			}
+			accepted.Entry.Leave()
+			sessions.ServeHTTP(w, r)
 			return
 		}
-		admin.ListenerMismatch(w)
+		requests.ServeHTTP(w, r)
 	})
-	f.mismatches = map[string]*handoff{}
-	for _, d := range f.host.doors {
-		if name := d.config.Name; d.config.Transport == config.TransportWebSocket && f.mismatches[name] == nil {
-			f.mismatches[name] = newHandoff(d.socket.Addr())
-			listener := transport.Listen(f.mismatches[name], a.slots, a.preauth, a.acceptFailed(name))
-			listener.Secure(a.keys.secure[d.config])
-			a.serveWebSocket(listener, answer)
-		}
-	}
 }
 
-// AnswerMismatch tells a WebSocket client that the leader has rejected its listener. If it reports false,
-// the caller must reset the connection. On TCP any answer would count as a rejected JWT, and keep the
-// client from trying another node (W-26, C-26).
-func (f *Front) AnswerMismatch(ctx context.Context, listener string, nc net.Conn) (taken bool) {
-	h := f.mismatches[listener]
-	return h != nil && h.pass(ctx, nc) == nil
+func (f *frontServer) refused(reason string) {
+	if lifetime := f.Lifetime.Load(); lifetime != nil {
+		lifetime.AdminRefused(reason)
+	}
+	f.Host.Acceptor.AdminRefused(reason)
+}
+
+// processMetrics are the prefixes of the metrics that count for the process, also while a lifetime runs.
+// A lifetime's writes include the wait for the other nodes, which says nothing about this node's disk.
+var processMetrics = []string{
+	"fitz_auth_", "fitz_reload_", "fitz_tls_", "fitz_quic_", "fitz_vault_", "fitz_start_time_", "fitz_log_", "fitz_ready",
+	"fitz_storage_flush_seconds", "fitz_storage_writing_seconds",
+}
+
+// gather returns the node's metrics, and those of its lifetime if it has one. An error comes with all
+// the valid series.
+func (f *frontServer) gather() ([]*dto.MetricFamily, error) {
+	own, ownErr := f.Host.Acceptor.Metrics.Gather()
+	var families []*dto.MetricFamily
+	var err error
+	lifetime := f.Lifetime.Load()
+	if lifetime == nil || !lifetime.WhileOpen(func() { families, err = lifetime.Metrics.Gather() }) {
+		return own, ownErr
+	}
+	byName := map[string]*dto.MetricFamily{}
+	for _, family := range families {
+		byName[family.GetName()] = family
+	}
+	for _, family := range own {
+		name := family.GetName()
+		if byName[name] == nil || slices.ContainsFunc(processMetrics, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			byName[name] = family
+		}
+	}
+	err = errors.Join(ownErr, err)
+	return slices.SortedFunc(maps.Values(byName), func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) }), err
 }

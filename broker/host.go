@@ -16,34 +16,34 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// host is what a process has once, however many instances run in it: its keys, its sockets, its admin
-// listeners and its metrics.
+// host is what a process has once, however many instances run in it.
 type host struct {
-	*setup
-	keys      keys
-	audit     *audit.Log // nil without the setting
-	observed  *observed
-	doors     []*door
-	addresses map[string]string
-	// connections is connections_max, or less where the system allows fewer descriptors.
-	connections int
-	acceptor    *acceptor
-	quic        []transport.QUICListener
+	*hostSetup
+	// Acceptor admits the connections of the host's own sockets.
+	Acceptor *acceptor
+	Audit    *audit.Log // nil without the setting
+	// Connections is connections_max, or less where the OS allows fewer descriptors.
+	Connections int
+
+	keys    keys
+	metrics *observed
+	quic    []transport.QUICListener
 }
 
 // newHost returns a host that has opened nothing.
-func newHost(s *setup) *host {
-	h := &host{setup: s, observed: newObserved(), doors: s.givenDoors, addresses: s.givenAddresses}
-	if s.config.Audit {
-		h.audit = audit.New(s.log, s.clock)
+func newHost(s *hostSetup) *host {
+	h := &host{hostSetup: s}
+	h.metrics = newMetrics(h, s)
+	if s.Config.Audit {
+		h.Audit = audit.New(s.Log, s.Clock)
 	}
 	return h
 }
 
 // openHost waits for the secret store, reads the keys and binds the addresses that are up. It serves
 // nothing yet. After an error every socket is closed.
-func openHost(ctx context.Context, c *config.Config, options []Option) (*host, error) {
-	h := newHost(newSetup(c, options))
+func openHost(ctx context.Context, s *hostSetup) (*host, error) {
+	h := newHost(s)
 	err := h.countDescriptors()
 	if err == nil {
 		err = h.openVault(ctx, vault.Open)
@@ -52,54 +52,54 @@ func openHost(ctx context.Context, c *config.Config, options []Option) (*host, e
 		err = h.openKeys()
 	}
 	if err == nil {
-		h.acceptor = newAcceptor(h, h.setup, h.observed)
+		h.Acceptor = newAcceptor(h, s, h.metrics)
 		err = h.bind(ctx)
 	}
 	if err != nil {
-		h.abandon()
+		h.CloseDoors()
+		h.Release()
 		return nil, err
 	}
 	return h, nil
 }
 
-// abandon releases what openHost has opened, after a start that failed.
-func (h *host) abandon() {
-	h.closeSockets()
-	h.vault.Close()
+// Close closes the sockets, and waits for the admin requests. No instance runs.
+func (h *host) Close() {
+	h.Acceptor.stop()
+	h.CloseDoors()
+	h.endQUIC()
+	h.Acceptor.Close(func() {}, h.Vault.Close)
+}
+
+// Release closes what outlasts the doors and the acceptor: QUIC connections and the secret store.
+func (h *host) Release() {
+	h.endQUIC()
+	h.Vault.Close()
 }
 
 // door is one open socket that clients come through.
 type door struct {
-	config config.Listener
-	socket net.Listener
+	Config config.Listener
+	Socket net.Listener
 	late   *lateListener // nil unless its address was not up at the start
 	// forwarded marks a lifetime's admin door: the node that took the request has ended its TLS.
 	forwarded bool
 }
 
-// waits reports whether the address of the door is not bound yet.
-func (d *door) waits() bool { return d.late != nil && d.late.socket.Load() == nil }
+// Waits reports whether the address of the door is not bound yet.
+func (d *door) Waits() bool { return d.late != nil && d.late.socket.Load() == nil }
 
-func closeDoors(doors []*door) {
-	for _, d := range doors {
-		_ = d.socket.Close() // accepting ends either way
-	}
-}
-
-// closeSockets closes every socket of the host, and the QUIC connections with them.
-func (h *host) closeSockets() {
-	closeDoors(h.doors)
-	h.endQUIC()
-}
+// IsAdmin reports whether the door leads to the admin interface.
+func (d *door) IsAdmin() bool { return d.Config.Transport == config.TransportAdmin }
 
 // bind opens all sockets whose address is up, before anything is served.
 func (h *host) bind(ctx context.Context) error {
 	var problems []error
-	for _, l := range h.config.Listeners {
+	for _, l := range h.Config.Listeners {
 		sockets, err := h.openSockets(ctx, l, l)
 		if isNotUp(err) {
 			late := newLateListener(l)
-			h.doors = append(h.doors, &door{config: l, socket: late, late: late})
+			h.Doors = append(h.Doors, &door{Config: l, Socket: late, late: late})
 			continue
 		}
 		if err != nil {
@@ -107,23 +107,23 @@ func (h *host) bind(ctx context.Context) error {
 			continue
 		}
 		for _, socket := range sockets {
-			h.doors = append(h.doors, &door{config: l, socket: socket})
+			h.Doors = append(h.Doors, &door{Config: l, Socket: socket})
 		}
-		h.addresses[l.Name] = sockets[0].Addr().String()
+		h.Addresses[l.Name] = sockets[0].Addr().String()
 	}
 	return errors.Join(problems...)
 }
 
-// announce logs the listeners, and writes the addresses file.
-func (h *host) announce() error {
-	for _, d := range h.doors {
-		h.log.Info("listening", "listener", d.config.Name, "transport", d.config.Kind(), "address", d.socket.Addr().String(),
-			"auth", h.asks(d.config), "tls", d.config.TLS != nil)
+// Announce logs the listeners, and writes the addresses file.
+func (h *host) Announce() error {
+	for _, d := range h.Doors {
+		h.Log.Info("listening", "listener", d.Config.Name, "transport", d.Config.Kind(), "address", d.Socket.Addr().String(),
+			"auth", h.Asks(d.Config), "tls", d.Config.TLS != nil)
 	}
-	if h.config.AddressesFile == "" {
+	if h.Config.AddressesFile == "" {
 		return nil
 	}
-	return writeAddresses(h.config.AddressesFile, h.addresses)
+	return writeAddresses(h.Config.AddressesFile, h.Addresses)
 }
 
 // writeAddresses writes the bound addresses as JSON, so that a reader sees all of it or nothing.

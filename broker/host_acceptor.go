@@ -7,76 +7,78 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"time"
 
-	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// acceptor admits connections within their limits, and runs the goroutines behind a set of doors. A host
-// has one, which a single broker's instance shares. Each lifetime has another for the connections that
-// its node passes it.
+// acceptor admits connections within their limits, and runs the goroutines behind its setup's doors. A
+// host has one, which a single broker's instance shares. Each lifetime has another for the connections
+// that its node passes it.
 type acceptor struct {
-	*setup
-	keys     *keys
-	audit    *audit.Log
-	observed *observed
+	*hostSetup
+	Host    *host
+	Metrics *observed
+	Slots   *transport.Slots
+	Preauth *transport.Preauth
+	Running context.Context // of the tasks of Run
 
-	slots *transport.Slots
 	// adminSlots are those of the admin interface, which answers when clients have taken all others.
 	adminSlots *transport.Slots
-	preauth    *transport.Preauth
-	servers    []*http.Server // of WebSocket listeners
+	handoffs   map[string]*handoff // by the name of a listener
+	servers    []*http.Server      // of WebSocket listeners
 	admins     []*http.Server
 
-	running       context.Context // of the tasks of run
 	stop          context.CancelFunc
-	accepting     sync.WaitGroup // accept loops, HTTP servers and the tasks of run
+	accepting     sync.WaitGroup // HTTP servers and the tasks of Run
+	serving       gate           // sessions
 	administering gate           // requests of the admin interface
 }
 
 // newAcceptor returns an acceptor that limits only the total number of connections.
-func newAcceptor(h *host, s *setup, o *observed) *acceptor {
+func newAcceptor(h *host, s *hostSetup, o *observed) *acceptor {
 	a := &acceptor{
-		setup: s, keys: &h.keys, audit: h.audit, observed: o,
-		slots: transport.NewSlots(h.connections), adminSlots: transport.NewSlots(bounds.AdminConnectionsMax),
+		hostSetup: s, Host: h, Metrics: o, handoffs: map[string]*handoff{},
+		Slots: transport.NewSlots(h.Connections), adminSlots: transport.NewSlots(bounds.AdminConnectionsMax),
 	}
-	a.running, a.stop = context.WithCancel(context.Background())
-	m := o.broker
-	m.ConnectionsLimit.Set(float64(h.connections))
-	a.slots.Full = m.AcceptPausesTotal.Inc
-	a.slots.Unread, a.adminSlots.Unread = m.UnreadResetsTotal.Inc, m.UnreadResetsTotal.Inc
-	a.limitPreauth(h.connections, h.connections, nil)
+	a.Running, a.stop = context.WithCancel(context.Background())
+	m := o.Broker
+	m.ConnectionsLimit.Set(float64(h.Connections))
+	a.Slots.Full = m.AcceptPausesTotal.Inc
+	a.Slots.Unread, a.adminSlots.Unread = m.UnreadResetsTotal.Inc, m.UnreadResetsTotal.Inc
+	a.limitPreauth(h.Connections, h.Connections, nil)
 	return a
 }
 
-// limitClients adds the limits for connections that become sessions: by address, and before the first
-// record. It precedes listen.
-func (a *acceptor) limitClients() {
-	limits, o := &a.config.Limits, a.observed
-	a.slots.Addresses = transport.NewAddresses(limits.ConnectionsPerAddressMax, o.broker.AddressRefusalsTotal.Inc)
+// LimitClients adds the limits for connections that become sessions: by address, and before the first
+// record. It precedes Listen.
+func (a *acceptor) LimitClients() {
+	limits, o := &a.Config.Limits, a.Metrics
+	a.Slots.Addresses = transport.NewAddresses(limits.ConnectionsPerAddressMax, o.Broker.AddressRefusalsTotal.Inc)
 	a.limitPreauth(int(limits.PreauthSessionsMax), int(limits.PreauthPerAddressMax), func(n int) {
-		o.session.SessionsPreauth.Set(float64(n))
+		o.Session.SessionsPreauth.Set(float64(n))
 	})
 }
 
 func (a *acceptor) limitPreauth(total, perAddress int, changed func(int)) {
-	a.preauth = transport.NewPreauth(a.clock, total, perAddress, changed)
-	a.preauth.Evicted = func(bound string) { a.observed.broker.PreauthEvictionsTotal.WithLabelValues(bound).Inc() }
+	a.Preauth = transport.NewPreauth(a.Clock, total, perAddress, changed)
+	a.Preauth.Evicted = func(bound string) { a.Metrics.Broker.PreauthEvictionsTotal.WithLabelValues(bound).Inc() }
 }
 
-// listen puts admission and TLS before a door's socket.
-func (a *acceptor) listen(d *door) *transport.Listener {
-	slots, preauth := a.slots, a.preauth
-	if d.config.Transport == config.TransportAdmin {
+// Listen puts admission and TLS before a door's socket.
+func (a *acceptor) Listen(d *door) *transport.Listener {
+	slots, preauth := a.Slots, a.Preauth
+	if d.IsAdmin() {
 		slots = a.adminSlots
-		preauth = transport.NewPreauth(a.clock, bounds.AdminConnectionsMax, bounds.AdminConnectionsMax, nil)
+		preauth = transport.NewPreauth(a.Clock, bounds.AdminConnectionsMax, bounds.AdminConnectionsMax, nil)
 		preauth.Grace = 0
 	}
-	listener := transport.Listen(d.socket, slots, preauth, a.acceptFailed(d.config.Name))
-	if !d.forwarded && d.config.Transport != config.TransportQUIC { // TLS is a part of QUIC
-		a.guard(listener, d.config)
+	listener := transport.Listen(d.Socket, slots, preauth, a.acceptFailed(d.Config.Name))
+	if !d.forwarded && d.Config.Transport != config.TransportQUIC { // TLS is a part of QUIC
+		a.guard(listener, d.Config)
 	}
 	return listener
 }
@@ -84,8 +86,8 @@ func (a *acceptor) listen(d *door) *transport.Listener {
 // guard gives a listener its TLS, or a warning about what it lacks and an ear for peers that think it has one.
 func (a *acceptor) guard(listener *transport.Listener, l config.Listener) {
 	a.warnOfClearTokens(l)
-	listener.Secure(a.keys.secure[l])
-	log := a.log.With("listener", l.Name)
+	listener.Secure(a.Host.keys.secure[l])
+	log := a.Log.With("listener", l.Name)
 	listener.Mistaken = func(remote net.Addr) { log.Debug("a peer speaks TLS to a plain listener", "remote", remote) }
 }
 
@@ -93,46 +95,80 @@ func (a *acceptor) guard(listener *transport.Listener, l config.Listener) {
 func (a *acceptor) warnOfClearTokens(l config.Listener) {
 	switch {
 	case l.Loopback() || l.TLS != nil:
-	case l.Transport == config.TransportAdmin && a.keys.hasAdminTokens():
-		a.log.Warn("the admin token crosses the network in clear text: give the listener TLS or a loopback address", "listener", l.Name)
+	case l.Transport == config.TransportAdmin && a.Host.keys.hasAdminTokens():
+		a.Log.Warn("the admin token crosses the network in clear text: give the listener TLS or a loopback address", "listener", l.Name)
 	case l.Auth == config.AuthToken, l.Auth == config.AuthPeer:
-		a.log.Warn("tokens cross the network in clear text unless something in front of this listener speaks TLS", "listener", l.Name)
+		a.Log.Warn("tokens cross the network in clear text unless something in front of this listener speaks TLS", "listener", l.Name)
 	}
 }
 
 // acceptFailed returns what a listener calls when the system gives it no connection.
 func (a *acceptor) acceptFailed(name string) func(error) {
-	failures := a.observed.broker.AcceptFailuresTotal.WithLabelValues(name)
+	failures := a.Metrics.Broker.AcceptFailuresTotal.WithLabelValues(name)
 	return func(err error) {
 		failures.Inc()
-		a.log.Warn("accept failed", "listener", name, "error", err)
+		a.Log.Warn("accept failed", "listener", name, "error", err)
 	}
 }
 
-// run starts a task whose context is cancelled by stop.
-func (a *acceptor) run(task func(context.Context)) { a.accepting.Go(func() { task(a.running) }) }
+// Run starts a task whose context is cancelled by Close.
+func (a *acceptor) Run(task func(context.Context)) { a.accepting.Go(func() { task(a.Running) }) }
+
+// RunSession opens a session and runs it in its own goroutine, unless the acceptor is closed.
+func (a *acceptor) RunSession(open func() *session.Session) (started bool) {
+	if !a.serving.enter() {
+		return false
+	}
+	s := open()
+	go func() {
+		s.Run()
+		a.serving.leave()
+	}()
+	return true
+}
+
+// Close waits for everything that the acceptor runs. closeSessions is called once no upgrade can
+// begin, and closeStore once nothing else runs. The doors are closed already, except admin doors.
+func (a *acceptor) Close(closeSessions, closeStore func()) {
+	closeServers(a.servers) // connections before their upgrade
+	closeSessions()
+	a.Slots.End()
+	a.serving.close()
+	a.stop()
+	closeServers(a.admins)
+	a.accepting.Wait()
+	a.administering.close()
+	closeStore()
+	a.Host.Audit.Flush()
+	a.adminSlots.End()
+}
 
 // acceptedKey is the context key of the accepted connection behind an HTTP request.
 type acceptedKey struct{}
 
-// serveWebSocket serves a WebSocket listener until closeServers closes it.
-func (a *acceptor) serveWebSocket(listener net.Listener, handler http.Handler) {
+// acceptedOf returns the connection behind the context of an HTTP request.
+func acceptedOf(ctx context.Context) *transport.Accepted {
+	return ctx.Value(acceptedKey{}).(*transport.Accepted)
+}
+
+// ServeWebSocket serves a WebSocket listener until Close.
+func (a *acceptor) ServeWebSocket(listener net.Listener, handler http.Handler) {
 	a.servers = append(a.servers, a.serveHTTP(listener, handler))
 }
 
 // serveHTTP serves a listener until its server is closed.
 func (a *acceptor) serveHTTP(listener net.Listener, handler http.Handler) *http.Server {
-	wait := milliseconds(a.config.Limits.ConnectWaitMs)
+	wait := time.Duration(a.Config.Limits.ConnectWaitMs) * time.Millisecond
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			r.Context().Value(acceptedKey{}).(*transport.Accepted).Unlimit()
+			acceptedOf(r.Context()).Unlimit()
 			handler.ServeHTTP(w, r)
 		}),
 		ReadHeaderTimeout: wait,
 		ReadTimeout:       wait,
-		WriteTimeout:      milliseconds(a.config.Limits.SessionWriteTimeoutMs),
-		MaxHeaderBytes:    transport.MaxHeaderBytes(a.config.Limits.HTTPHeaderBytesMax),
-		ErrorLog:          slog.NewLogLogger(a.log.Handler(), slog.LevelDebug),
+		WriteTimeout:      time.Duration(a.Config.Limits.SessionWriteTimeoutMs) * time.Millisecond,
+		MaxHeaderBytes:    transport.MaxHeaderBytes(a.Config.Limits.HTTPHeaderBytesMax),
+		ErrorLog:          slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug),
 		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
 			// The time of the server is real; this one is that of the broker, which bounds how long a request may take to come (W-30).
 			nc.(*transport.Accepted).Limit(wait)
@@ -148,7 +184,7 @@ func (a *acceptor) serveHTTP(listener net.Listener, handler http.Handler) *http.
 	server.SetKeepAlivesEnabled(false)
 	a.accepting.Go(func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
-			a.log.Error("HTTP server failed", "error", err)
+			a.Log.Error("HTTP server failed", "error", err)
 		}
 	})
 	return server

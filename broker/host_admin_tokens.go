@@ -22,12 +22,12 @@ var adminName = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
 
 // openNamedTokens reads admin_tokens_file, and again whenever it changes (A-70).
 func (h *host) openNamedTokens() error {
-	c := h.config
+	c := h.Config
 	if c.AdminTokensFile == "" {
 		return nil
 	}
 	source, err := reload.Open(h.reloading(reload.KindAdminTokens), func(content [][]byte) (admin.NamedTokens, error) {
-		return parseNamedTokens(c.AdminTokensFile, string(content[0]), h.families())
+		return parseNamedTokens(c.AdminTokensFile, string(content[0]), h.Families())
 	}, bounds.AdminTokensFileBytesMax, c.AdminTokensFile)
 	if err != nil {
 		return placed(c.AdminTokensFrom, err)

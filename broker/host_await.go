@@ -14,28 +14,30 @@ const (
 	retryLogEvery = time.Minute
 )
 
-// awaitDependencies returns once every listen address is bound and every key set is fetched. After
+// AwaitDependencies returns once every listen address is bound and every key set is fetched. After
 // a boot the network, DNS or the issuer may come up later than the broker, so these are retried
-// with exponential backoff until ctx ends. bound is called with each door that it binds.
-func (h *host) awaitDependencies(ctx context.Context, bound func(*door)) error {
-	nextLog := h.clock.Now()
+// with exponential backoff until ctx ends. bound is called with each door that it binds. From then
+// on the key sets are kept current.
+func (h *host) AwaitDependencies(ctx context.Context, bound func(*door)) error {
+	nextLog := h.Clock.Now()
 	for pause := retryFirst; ; pause = min(2*pause, retryMax) {
 		missing := h.bindLate(ctx, bound)
 		if missing != nil && !isNotUp(missing) {
 			return missing
 		}
 		if h.keys.authority != nil {
-			missing = errors.Join(missing, placed(h.config.AuthFrom, h.keys.authority.Fetch(ctx)))
+			missing = errors.Join(missing, placed(h.Config.AuthFrom, h.keys.authority.Fetch(ctx)))
 		}
 		if missing == nil {
+			h.refreshKeys()
 			return nil
 		}
-		if now := h.clock.Now(); now >= nextLog && ctx.Err() == nil {
+		if now := h.Clock.Now(); now >= nextLog && ctx.Err() == nil {
 			nextLog = now.Add(retryLogEvery)
-			h.log.Warn("not ready, retrying", "error", missing)
+			h.Log.Warn("not ready, retrying", "error", missing)
 		}
 		passed := make(chan struct{})
-		timer := h.clock.AfterFunc(pause, func() { close(passed) })
+		timer := h.Clock.AfterFunc(pause, func() { close(passed) })
 		select {
 		case <-passed:
 		case <-ctx.Done():
@@ -48,11 +50,11 @@ func (h *host) awaitDependencies(ctx context.Context, bound func(*door)) error {
 // bindLate tries once to bind the addresses that were not up. A permanent error takes precedence.
 func (h *host) bindLate(ctx context.Context, bound func(*door)) error {
 	var missing error
-	for _, d := range h.doors {
-		if !d.waits() {
+	for _, d := range h.Doors {
+		if !d.Waits() {
 			continue
 		}
-		sockets, err := h.openSockets(ctx, d.config, d.late.config)
+		sockets, err := h.openSockets(ctx, d.Config, d.late.config)
 		if isNotUp(err) {
 			missing = errors.Join(missing, err)
 			continue
@@ -61,7 +63,7 @@ func (h *host) bindLate(ctx context.Context, bound func(*door)) error {
 			return err
 		}
 		d.late.socket.Store(&sockets[0])
-		h.addresses[d.config.Name] = sockets[0].Addr().String()
+		h.Addresses[d.Config.Name] = sockets[0].Addr().String()
 		bound(d)
 	}
 	return missing

@@ -31,25 +31,24 @@ type keys struct {
 // hasAdminTokens reports whether the admin interface asks for a token.
 func (k *keys) hasAdminTokens() bool { return k.adminToken != nil || k.namedTokens != nil }
 
-// Check reads every file and reference that the broker would need, without listening anywhere. The error has the place where the first one that is wrong was
-// given.
-func Check(c *config.Config, options ...Option) error {
-	h := newHost(newSetup(c, options))
+// checkHost reads every file and reference that a host would need, without listening anywhere.
+func checkHost(s *hostSetup) error {
+	h := newHost(s)
 	if err := h.openVault(context.Background(), vault.ReadOnce); err != nil {
 		return err
 	}
 	if err := h.openKeys(); err != nil || h.keys.authority == nil {
 		return err
 	}
-	return placed(c.AuthFrom, h.keys.authority.Fetch(context.Background()))
+	return placed(s.Config.AuthFrom, h.keys.authority.Fetch(context.Background()))
 }
 
 // openKeys reads the files. Key sets with a URL are fetched later.
 func (h *host) openKeys() error {
 	h.keys.secure = map[config.Listener]*transport.TLS{}
-	listeners := h.config.Listeners
-	for _, d := range h.doors {
-		listeners = append(listeners[:len(listeners):len(listeners)], d.config)
+	listeners := h.Config.Listeners
+	for _, d := range h.Doors {
+		listeners = append(listeners[:len(listeners):len(listeners)], d.Config)
 	}
 	for _, l := range listeners {
 		if l.TLS != nil {
@@ -79,19 +78,19 @@ func placed(from string, err error) error {
 var tlsVersions = map[string]uint16{config.TLS12: tls.VersionTLS12, config.TLS13: tls.VersionTLS13}
 
 func (h *host) openTLS(l config.Listener) error {
-	m := h.observed.tls
+	m := h.metrics.tls
 	for _, reason := range transport.HandshakeReasons {
 		m.HandshakeFailuresTotal.WithLabelValues(reason)
 	}
-	log := h.log.With("listener", l.Name)
+	log := h.Log.With("listener", l.Name)
 	opened, err := transport.OpenTLS(transport.TLSOptions{
 		CertFile: l.TLS.CertFile, KeyFile: l.TLS.KeyFile, ClientCAFile: l.TLS.ClientCAFile,
 		RequireClient: l.TLS.ClientAuth == config.ClientAuthRequired, Min: tlsVersions[l.TLS.MinVersion],
 		AnyClientKey: l.Auth == config.AuthPeer,
-		HTTP:         l.Transport != config.TransportTCP, Clock: h.clock, Reload: h.reloading, Log: log,
+		HTTP:         l.Transport != config.TransportTCP, Clock: h.Clock, Reload: h.reloading, Log: log,
 		Done:   m.HandshakesTotal.WithLabelValues(l.Name).Inc,
 		Failed: func(reason string) { m.HandshakeFailuresTotal.WithLabelValues(reason).Inc() },
-		Loaded: func(until time.Time) { h.noteCertificate(l.Name, l.TLS.CertFile, until) },
+		Loaded: func(until time.Time) { h.NoteCertificate(l.Name, l.TLS.CertFile, until) },
 	})
 	if err != nil {
 		var clients *transport.ClientCAError
@@ -109,7 +108,7 @@ const adminTokenFileMax = 4 * config.AdminTokenMax
 
 // openAdminToken finds out what the admin interface asks for.
 func (h *host) openAdminToken() error {
-	c := h.config
+	c := h.Config
 	if token := c.AdminToken; token != "" {
 		h.keys.adminToken = func() string { return token }
 	}
@@ -132,8 +131,8 @@ func (h *host) openAdminToken() error {
 
 // reloading reports how files of a kind are kept in step.
 func (h *host) reloading(kind string) reload.Options {
-	o := reload.Options{Clock: h.clock, Every: settings.FileCheckMs * time.Millisecond, Log: h.log, Kind: kind, Remote: h.remote()}
-	return o.Counted(h.observed.reload)
+	o := reload.Options{Clock: h.Clock, Every: settings.FileCheckMs * time.Millisecond, Log: h.Log, Kind: kind, Remote: h.Remote()}
+	return o.Counted(h.metrics.reload)
 }
 
 // refreshKeys keeps the key sets current until the host's acceptor stops.
@@ -141,9 +140,9 @@ func (h *host) refreshKeys() {
 	if h.keys.authority == nil {
 		return
 	}
-	h.acceptor.run(func(ctx context.Context) {
+	h.Acceptor.Run(func(ctx context.Context) {
 		if err := h.keys.authority.Run(ctx); err != nil {
-			h.log.Error("key sets are not refreshed any more", "error", err)
+			h.Log.Error("key sets are not refreshed any more", "error", err)
 		}
 	})
 }

@@ -21,23 +21,26 @@ var loopbacks = []string{"127.0.0.1", "::1"}
 // portAttempts is how often a free port is looked for that both addresses of localhost have.
 const portAttempts = 16
 
-// listen opens the sockets of a listener: one, or for localhost one for each loopback address that this machine has, with the
-// same port.
-func listen(ctx context.Context, l config.Listener) ([]net.Listener, error) {
-	if l.Path != "" {
-		socket, err := transport.ListenUnix(l.Path, l.Mode)
-		if err != nil {
-			return nil, placed(l.From, err)
-		}
-		return []net.Listener{socket}, nil
+// openSockets binds a listener of the configuration. at is that listener, or the same with one address of its host.
+func (h *host) openSockets(ctx context.Context, l, at config.Listener) ([]net.Listener, error) {
+	switch {
+	case l.Transport == config.TransportQUIC:
+		return h.openQUIC(ctx, l, at)
+	case l.Path == "":
+		return listenAt(ctx, at, h.ListenTCP)
 	}
-	return listenAt(ctx, l, openTCP)
+	socket, err := transport.ListenUnix(l.Path, l.Mode)
+	if err != nil {
+		return nil, placed(l.From, err)
+	}
+	return []net.Listener{socket}, nil
 }
 
 // opener binds one address.
 type opener func(ctx context.Context, address string) (net.Listener, error)
 
-// listenAt is listen for a host and port.
+// listenAt opens one socket, or for localhost one for each loopback address that this machine has,
+// with the same port.
 func listenAt(ctx context.Context, l config.Listener, open opener) ([]net.Listener, error) {
 	if l.Host != "localhost" {
 		socket, err := open(ctx, l.Address())
@@ -135,9 +138,8 @@ func (l *lateListener) Addr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, l.config.Port))
 }
 
-func openTCP(ctx context.Context, address string) (net.Listener, error) {
-	var config net.ListenConfig
-	return config.Listen(ctx, "tcp", address)
+func listenTCP(ctx context.Context, address string) (net.Listener, error) {
+	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
 // bindError is one line that names what is in the way and how to change it.

@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"errors"
+	"net/http"
 	"sync"
 	"time"
 
@@ -17,41 +19,54 @@ import (
 	"github.com/fitzwire/fitz/internal/version"
 )
 
-// observed are the metrics of a broker: the groups of metrics.yaml that belong to no domain, and what Go and the system report about the process.
+// observed are the metrics of a broker: the groups of metrics.yaml that belong to no domain, and what Go
+// and the OS report about the process.
 type observed struct {
-	registry *prometheus.Registry
-	process  *prometheus.Registry // apart, because it is too costly to gather for the history
-	broker   *metrics.Broker
-	session  *metrics.Session
-	auth     *metrics.Auth
-	reload   *metrics.Reload
-	tls      *metrics.Tls
-	vault    *metrics.Vault
+	Registry *prometheus.Registry
+	Broker   *metrics.Broker
+	Session  *metrics.Session
+	Auth     *metrics.Auth
+	// Sample updates the metrics that are not counted while they change. It must be set before Gather.
+	Sample func() (ready bool)
+
+	process      *prometheus.Registry // apart, because it is too costly to gather for the history
+	reload       *metrics.Reload
+	tls          *metrics.Tls
+	vault        *metrics.Vault
+	host         *host
+	droppedLines func() int64 // nil when nothing counts them
+
+	mu      sync.Mutex // one Gather at a time, so that an answer holds numbers of one sample
+	dropped int64      // lines of the log that the metric has
 }
 
-func newObserved() *observed {
+// thisBuild describes the program that a broker is the inside of.
+func thisBuild() version.Info { return version.Of("fitzd", wire.SpecVersion, wire.SpecFingerprint) }
+
+func newMetrics(h *host, s *hostSetup) *observed {
 	r, process := prometheus.NewRegistry(), prometheus.NewRegistry()
 	process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	o := &observed{
-		registry: r, process: process, broker: metrics.NewBroker(r), session: metrics.NewSession(r),
-		auth: metrics.NewAuth(r), reload: metrics.NewReload(r), tls: metrics.NewTls(r), vault: metrics.NewVault(r),
+		Registry: r, Broker: metrics.NewBroker(r), Session: metrics.NewSession(r), Auth: metrics.NewAuth(r),
+		process: process, reload: metrics.NewReload(r), tls: metrics.NewTls(r), vault: metrics.NewVault(r),
+		host: h, droppedLines: s.DroppedLines,
 	}
-	built := version.Of(programName, wire.SpecVersion, wire.SpecFingerprint)
-	o.broker.BuildInfo.WithLabelValues(built.Version, built.Commit, built.Fingerprint).Set(1)
+	built := thisBuild()
+	o.Broker.BuildInfo.WithLabelValues(built.Version, built.Commit, built.Fingerprint).Set(1)
 	for _, bound := range []string{transport.BoundConnections, transport.BoundPreauth, transport.BoundPerAddress} {
-		o.broker.PreauthEvictionsTotal.WithLabelValues(bound)
+		o.Broker.PreauthEvictionsTotal.WithLabelValues(bound)
 	}
 	for _, reason := range []string{upgradeOrigin, upgradeHandshake} {
-		o.broker.UpgradeRefusalsTotal.WithLabelValues(reason)
+		o.Broker.UpgradeRefusalsTotal.WithLabelValues(reason)
 	}
 	for _, reason := range []string{admin.RefusedHost, admin.RefusedOrigin, admin.RefusedToken, admin.RefusedRole} {
-		o.broker.AdminRefusalsTotal.WithLabelValues(reason)
+		o.Broker.AdminRefusalsTotal.WithLabelValues(reason)
 	}
 	for _, reason := range auth.Reasons {
-		o.auth.RefusalsTotal.WithLabelValues(string(reason))
+		o.Auth.RefusalsTotal.WithLabelValues(string(reason))
 	}
 	for _, result := range []string{auth.RefreshDone, auth.RefreshFailed} {
-		o.auth.JwksRefreshesTotal.WithLabelValues(result)
+		o.Auth.JwksRefreshesTotal.WithLabelValues(result)
 	}
 	for _, kind := range reload.Kinds {
 		o.reload.FailuresTotal.WithLabelValues(kind)
@@ -65,29 +80,35 @@ const (
 	upgradeHandshake = "handshake"
 )
 
-func (o *observed) noteStart(at time.Time) {
-	o.broker.StartTimeSeconds.Set(float64(at.UnixMilli()) / 1000)
+// UpgradeRefused notes a request that became no session. What the peer sent is not in the log: it may be anything.
+func (a *acceptor) UpgradeRefused(r *http.Request, err error) {
+	reason := upgradeHandshake
+	if errors.Is(err, transport.ErrOrigin) {
+		reason = upgradeOrigin
+	}
+	a.Metrics.Broker.UpgradeRefusalsTotal.WithLabelValues(reason).Inc()
+	a.Log.Info("upgrade refused", "reason", reason, "remote", r.RemoteAddr)
 }
 
-// scrape is the Gatherer of a broker: it looks at what is not counted while it happens, and gathers.
-type scrape struct {
-	observed     *observed
-	sample       func()
-	droppedLines func() int64 // nil when nothing counts them
-
-	mu      sync.Mutex // one look at a time, so that an answer holds numbers of one look
-	dropped int64      // lines of the log that the metric has
+// NoteStart sets the start time.
+func (o *observed) NoteStart(at time.Time) {
+	o.Broker.StartTimeSeconds.Set(float64(at.UnixMilli()) / 1000)
 }
 
 // Gather is part of prometheus.Gatherer.
-func (s *scrape) Gather() ([]*dto.MetricFamily, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.sample()
-	if s.droppedLines != nil {
-		n := s.droppedLines()
-		s.observed.broker.LogDroppedLinesTotal.Add(float64(n - s.dropped))
-		s.dropped = n
+func (o *observed) Gather() ([]*dto.MetricFamily, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.host.sampleVault()
+	ready := 0.0
+	if o.Sample() {
+		ready = 1
 	}
-	return prometheus.Gatherers{s.observed.registry, s.observed.process}.Gather()
+	o.Broker.Ready.Set(ready)
+	if o.droppedLines != nil {
+		n := o.droppedLines()
+		o.Broker.LogDroppedLinesTotal.Add(float64(n - o.dropped))
+		o.dropped = n
+	}
+	return prometheus.Gatherers{o.Registry, o.process}.Gather()
 }

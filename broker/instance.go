@@ -2,9 +2,10 @@ package broker
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
-	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,10 +26,39 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
 	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/registry"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// setup is a configuration with all options applied.
+type setup struct {
+	hostSetup
+	Random        io.Reader
+	KeepsHistory  bool
+	StorageFailed func(error)
+	OpensAt       *clock.Instant // when earlier leaders have stopped answering; nil in a single broker
+	Standby       *standbyIndex  // nil if the queues are read from the store
+}
+
+// defaultSetup returns the setup of a broker without options.
+func defaultSetup(c *config.Config) *setup {
+	return &setup{hostSetup: newHostSetup(c), Random: rand.Reader, StorageFailed: func(err error) { panic(err) }}
+}
+
+// running is a started instance; package broker documents its methods. The compiler generates every
+// generic type that a package can reach through the fields of another, so a plain pointer would
+// compile the domains' containers again in each importer (go.dev/issue/56718).
+type running interface {
+	Status() adminapi.Status
+	Load() instanceLoad
+	Settle(ctx context.Context) error
+	Held(ctx context.Context, family uint32, selector pattern.Selector, yield func(lease.Item) bool) error
+	FinishCalls(ctx context.Context)
+	Shutdown(ctx context.Context, why session.Farewell)
+	Abort()
+}
 
 // instance is one run of the broker: a store, the domains and their sessions. A single broker has one,
 // and a cluster's node has one for each term in which it leads.
@@ -37,17 +67,16 @@ type instance struct {
 	host     *host
 	role     role
 	acceptor *acceptor
-	doors    []*door
+	term     *instanceTerm // zero in a single broker
 
 	durable
-	observed *observed
-	scraper  *scrape
-	history  *history.History
-	hub      *session.Hub
-	domains  domain.List
-	notice   *notice.Domain
-	rpc      *rpc.Domain
-	inbound  *transport.Inbound
+	metrics *observed
+	history *history.History
+	hub     *session.Hub
+	domains domain.List
+	notice  *notice.Domain
+	rpc     *rpc.Domain
+	inbound *transport.Inbound
 
 	familyManager *families.Manager
 
@@ -57,66 +86,73 @@ type instance struct {
 	lifetime    [16]byte // broker_lifetime_id
 	started     clock.Instant
 	startedAt   time.Time
-	serving     gate          // sessions
 	state       atomic.Value  // of adminapi.Status
 	becameReady chan struct{} // closed when the start is complete
 	drained     sync.Once
 	closed      sync.Once
 }
 
-// role is what differs between a single broker (standalone) and a cluster's leader (leader).
-type role interface {
-	// replication returns what the durable domains need to know of other nodes.
-	replication() replication
-	// openSession makes a session of a connection.
-	openSession(*instance, transport.Conn, *transport.Accepted, session.Door) *session.Session
-	// adminHandler returns the admin interface.
-	adminHandler(admin.Options) http.Handler
-	// describeCluster returns the nodes, and how they differ.
-	describeCluster() adminapi.Cluster
+// startAlone runs a single broker behind the host's own doors, on its local store. It returns once
+// the host has its dependencies and the instance is ready. The host is left to the caller.
+func startAlone(ctx context.Context, h *host, s *setup) (running, error) {
+	return start(h.Acceptor, s, standalone{}, &instanceTerm{}, func(in *instance) error {
+		if err := h.AwaitDependencies(ctx, in.serveHTTP); err != nil {
+			return err
+		}
+		return in.openLocalStore()
+	})
 }
 
-// newInstance returns an instance behind the doors, with the acceptor's setup and metrics. Nothing runs
-// until listen and start.
-func newInstance(h *host, a *acceptor, doors []*door, r role) (*instance, error) {
+// startLeading runs a cluster's lifetime behind a lifetime's acceptor, on the term's engine.
+func startLeading(a *acceptor, s *setup, term *instanceTerm, cluster admin.Cluster) (running, error) {
+	return start(a, s, leader{term.MaySend, cluster}, term, func(in *instance) error { return in.open(term.Engine, s.OpensAt) })
+}
+
+// start makes an instance, whose probes answer while openStore runs.
+func start(a *acceptor, s *setup, r role, term *instanceTerm, openStore func(*instance) error) (running, error) {
 	in := &instance{
-		setup: a.setup, host: h, role: r, acceptor: a, doors: doors, observed: a.observed,
-		becameReady: make(chan struct{}),
+		setup: s, host: a.Host, role: r, acceptor: a, term: term, metrics: a.Metrics, becameReady: make(chan struct{}),
 	}
 	in.state.Store(adminapi.StatusStateStarting)
-	a.limitClients()
+	a.LimitClients()
 	if err := in.assemble(); err != nil {
 		return nil, err
 	}
+	in.listen()
+	if err := openStore(in); err != nil {
+		in.Abort() // a start that fails logs only its reason (ST-07)
+		return nil, err
+	}
+	in.run()
 	return in, nil
 }
 
 // assemble makes the layers.
 func (in *instance) assemble() error {
-	limits := in.config.Limits
-	options := session.Options{Limits: limits, Clock: in.clock, Family: settings.AnonymousFamily, Log: in.log}
-	options.Families, options.Connections = in.families(), int64(in.host.connections)
-	options.RecheckAccess, options.RecheckAdmins = in.config.Auth.RecheckAccess, in.config.AdminTokensFile != ""
+	limits := in.Config.Limits
+	options := session.Options{Limits: limits, Clock: in.Clock, Family: settings.AnonymousFamily, Log: in.Log}
+	options.Families, options.Connections = in.Families(), int64(in.host.Connections)
+	options.RecheckAccess, options.RecheckAdmins = in.Config.Auth.RecheckAccess, in.Config.AdminTokensFile != ""
 	var tokenSeed [32]byte
 	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:], tokenSeed[:]} {
-		if _, err := io.ReadFull(in.random, secret); err != nil {
+		if _, err := io.ReadFull(in.Random, secret); err != nil {
 			return fmt.Errorf("random numbers: %w", err)
 		}
 	}
-	in.lifetime, in.started, in.startedAt = options.Lifetime, in.clock.Now(), in.clock.Wall()
-	in.observed.noteStart(in.startedAt)
-	in.scraper = &scrape{observed: in.observed, droppedLines: in.droppedLines, sample: in.sample}
-	in.history = history.New(in.observed.registry, in.clock)
-	options.Metrics = in.observed.session
-	options.Auth = in.observed.auth
+	in.lifetime, in.started, in.startedAt = options.Lifetime, in.Clock.Now(), in.Clock.Wall()
+	in.metrics.NoteStart(in.startedAt)
+	in.metrics.Sample = in.sample
+	in.history = history.New(in.metrics.Registry, in.Clock)
+	options.Metrics = in.metrics.Session
+	options.Auth = in.metrics.Auth
 	leases := lease.New(lease.Options{
-		Limits: limits, Families: in.families(), Clock: in.clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(in.observed.registry), Log: in.log})
-	in.notice = notice.New(limits, in.clock, metrics.NewNotice(in.observed.registry))
-	in.durable = newDurable(in.setup, in.observed.registry, leases, tokenSeed, in.role.replication())
-	in.rpc = rpc.New(limits, in.families(), in.clock, metrics.NewRPC(in.observed.registry))
+		Limits: limits, Families: in.Families(), Clock: in.Clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(in.metrics.Registry), Log: in.Log})
+	in.notice = notice.New(limits, in.Clock, metrics.NewNotice(in.metrics.Registry))
+	in.durable = newDurable(in.setup, in.metrics.Registry, leases, tokenSeed, in.term)
+	in.rpc = rpc.New(limits, in.Families(), in.Clock, metrics.NewRPC(in.metrics.Registry))
 	in.rpc.Payloads = in.attachment
-	if in.opensAt != nil {
-		in.rpc.ExpectWorkers(*in.opensAt)
+	if in.OpensAt != nil {
+		in.rpc.ExpectWorkers(*in.OpensAt)
 	}
 	in.domains = domain.List{
 		in.kv, in.notice, in.rpc, in.stream, in.schedule, in.lease, in.queue, in.commit, in.attachment, in.consumer,
@@ -125,11 +161,11 @@ func (in *instance) assemble() error {
 		KV: in.kv, Notice: in.notice, RPC: in.rpc, Stream: in.consumer.Handler(), Schedule: in.schedule,
 		Lease: in.lease, Queue: in.queue, Commit: in.commit, Attachment: in.attachment,
 	}
-	in.registered = registry.Domains(domain.Setup{Env: in.env, Metrics: in.observed.registry}, &in.handlers)
+	in.registered = registry.Domains(domain.Setup{Env: in.env, Metrics: in.metrics.Registry}, &in.handlers)
 	for _, d := range in.registered {
 		in.domains = append(in.domains, d)
 	}
-	options.Audit = in.host.audit
+	options.Audit = in.host.Audit
 	if options.Audit != nil {
 		in.handlers = audited(in.handlers)
 	}
@@ -138,7 +174,7 @@ func (in *instance) assemble() error {
 	in.hub = session.NewHub(options)
 	in.familyManager = in.newFamilyManager()
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
-	in.inbound.Divide(in.families())
+	in.inbound.Divide(in.Families())
 	return nil
 }
 
@@ -156,48 +192,49 @@ func (d domains) Dispatch(s peer.Session, call peer.Call, value []byte) dispatch
 	return d.Table.Dispatch(s, call, value)
 }
 
-// listen serves the HTTP doors that are bound. Until start, the admin interface and the probes answer.
+// listen serves the HTTP doors that are bound. Until run, the admin interface and the probes answer.
 // TCP clients wait in the backlog of their listener and WebSocket clients wait for their upgrade: the
 // start may still fail, and no session is opened only to be closed (W-37).
 func (in *instance) listen() {
-	for _, d := range in.doors { // all before the first is served, because status reads them
-		d.socket = in.acceptor.listen(d)
+	for _, d := range in.Doors { // all before the first is served, because status reads them
+		d.Socket = in.acceptor.Listen(d)
 	}
-	for _, d := range in.doors {
-		if !d.waits() {
+	for _, d := range in.Doors {
+		if !d.Waits() {
 			in.serveHTTP(d)
 		}
 	}
 }
 
-// serveHTTP serves an admin or WebSocket door. A TCP or QUIC door waits for start.
+// serveHTTP serves an admin or WebSocket door. A TCP or QUIC door waits for run.
 func (in *instance) serveHTTP(d *door) {
-	switch d.config.Transport {
+	switch d.Config.Transport {
 	case config.TransportAdmin:
-		in.acceptor.serveAdmin(d.socket, in.admin(d))
+		in.acceptor.ServeAdmin(d.Socket, in.admin(d))
 	case config.TransportWebSocket:
-		in.acceptor.serveWebSocket(d.socket, in.webSocket(in.sessionDoor(d.config)))
+		in.acceptor.ServeWebSocket(d.Socket, in.webSocket(in.host.SessionDoor(d.Config)))
 	}
 }
 
-// start runs the domains and admits sessions. It follows listen and the opening of the store.
-func (in *instance) start() {
+// run runs the domains and admits sessions. It follows listen and the opening of the store.
+func (in *instance) run() {
 	a := in.acceptor
-	a.accepting.Go(in.familyManager.Start())
+	manageFamilies := in.familyManager.Start()
+	a.Run(func(context.Context) { manageFamilies() })
 	for _, d := range in.domains {
-		a.run(d.Run)
+		a.Run(d.Run)
 	}
-	if in.keepsHistory && len(a.admins) > 0 {
-		a.run(in.history.Run)
+	if in.KeepsHistory && slices.ContainsFunc(in.Doors, (*door).IsAdmin) {
+		a.Run(in.history.Run)
 	}
 	in.state.Store(adminapi.StatusStateReady)
 	close(in.becameReady)
-	for _, d := range in.doors {
-		switch d.config.Transport {
+	for _, d := range in.Doors {
+		switch d.Config.Transport {
 		case config.TransportTCP:
-			a.accepting.Go(func() { in.accept(d.socket, in.sessionDoor(d.config), transport.NewTCP) })
+			a.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewTCP) })
 		case config.TransportQUIC:
-			a.accepting.Go(func() { in.accept(d.socket, in.sessionDoor(d.config), transport.NewQUIC) })
+			a.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewQUIC) })
 		}
 	}
 }
@@ -206,19 +243,30 @@ func (in *instance) currentState() string { return in.state.Load().(string) }
 
 func (in *instance) ready() bool { return in.state.Load() == adminapi.StatusStateReady }
 
-// shutdown drains the sessions, and then ends the instance (W-37).
-func (in *instance) shutdown(ctx context.Context, why session.Farewell) {
+func (in *instance) Held(ctx context.Context, family uint32, selector pattern.Selector, yield func(lease.Item) bool) error {
+	return in.lease.Inventory(ctx, family, selector, yield)
+}
+
+func (in *instance) FinishCalls(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer in.Clock.AfterFunc(domain.Ms(in.Config.Limits.ClusterDrainCallsMs), cancel).Stop()
+	in.rpc.FinishCalls(ctx)
+}
+
+// Shutdown drains the sessions, and then ends the instance (W-37).
+func (in *instance) Shutdown(ctx context.Context, why session.Farewell) {
 	in.drained.Do(func() {
 		in.state.Store(adminapi.StatusStateDraining)
 		in.queue.Drain()
-		for _, d := range in.doors {
-			if d.config.Transport != config.TransportAdmin {
-				_ = d.socket.Close() // accepting ends either way
+		for _, d := range in.Doors {
+			if !d.IsAdmin() {
+				_ = d.Socket.Close() // accepting ends either way
 			}
 		}
-		in.log.Info("draining", "sessions", in.hub.Len())
+		in.Log.Info("draining", "sessions", in.hub.Len())
 		in.hub.DrainThen(ctx, why, in.rpc.RejectCalls)
-		if in.opensAt != nil || in.withholdsAlone {
+		if in.withholds {
 			in.hub.Disconnect() // a client that uses its whole grace has left too, once it answers the close
 			in.lease.ClearHorizons()
 			in.markCleanStop()
@@ -227,27 +275,19 @@ func (in *instance) shutdown(ctx context.Context, why session.Farewell) {
 	in.finish()
 }
 
-// abort ends the instance without a GOAWAY.
-func (in *instance) abort() {
-	closeDoors(in.doors)
+// Abort ends the instance without a GOAWAY.
+func (in *instance) Abort() {
+	in.state.Store(adminapi.StatusStateDraining)
+	in.CloseDoors()
 	in.finish()
 }
 
 // finish closes every session and waits for everything to end.
 func (in *instance) finish() {
 	in.closed.Do(func() {
-		a := in.acceptor
-		closeServers(a.servers) // connections before their upgrade
-		in.hub.Close()
-		a.slots.End()
-		in.serving.close()
-		a.stop()
-		closeServers(a.admins)
-		a.accepting.Wait()
-		a.administering.close()
-		in.store.Close()
-		in.queue.FlushLog()
-		a.audit.Flush()
-		a.adminSlots.End()
+		in.acceptor.Close(in.hub.Close, func() {
+			in.store.Close()
+			in.queue.FlushLog()
+		})
 	})
 }

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/families"
 	"github.com/fitzwire/fitz/broker/store"
 )
@@ -14,18 +13,14 @@ func (d *durable) familyLoaders() []families.Loader {
 // newFamilyManager connects package families to the layers of the instance.
 func (in *instance) newFamilyManager() *families.Manager {
 	return families.New(families.Options{
-		Store: in.store, Clock: in.clock, Log: in.log, Sessions: in.hub, Running: in.acceptor.running,
+		Store: in.store, Clock: in.Clock, Log: in.Log, Sessions: in.hub, Running: in.acceptor.Running,
 		Domains: []families.Domain{in.consumer, in.schedule, in.commit, in.kv, in.stream, in.queue},
 		Loaders: in.familyLoaders(), Drain: in.queue.DrainFamily, LeasesEnd: in.lease.WithheldUntil,
 		Counters: map[store.Table]func(uint64) error{
 			store.QueueIDs: in.queue.RaiseIDs, store.KVVersions: in.kv.RaiseVersions, store.LeaseTokens: in.lease.RaiseTokens,
 		},
-		MergeRevocations: in.revocations.Merge, Format: in.role.replication().format,
+		MergeRevocations: in.revocations.Merge, Format: in.term.Format,
 	})
-}
-
-func (in *instance) adminFamilies() admin.Families {
-	return admin.Families{Manager: in.familyManager, Describe: in.tenant}
 }
 
 // loadFrozen loads the frozen families and hides unfinished imports, for a check of the data.

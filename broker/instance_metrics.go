@@ -8,26 +8,21 @@ import (
 )
 
 // sample brings the metrics up to date that are looked at on request.
-func (in *instance) sample() {
-	in.host.sampleVault()
-	m := in.observed.broker
-	m.Ready.Set(0)
-	if in.ready() {
-		m.Ready.Set(1)
-	}
-	m.Connections.Set(float64(in.acceptor.slots.Used()))
+func (in *instance) sample() (ready bool) {
+	in.metrics.Broker.Connections.Set(float64(in.acceptor.Slots.Used()))
 	in.hub.Sample()
 	in.store.Sample()
 	in.sampleTenants()
-	in.queue.SampleRoutes(in.families(), in.config.QueueMetrics)
+	in.queue.SampleRoutes(in.Families(), in.Config.QueueMetrics)
 	for _, d := range in.domains {
 		d.Sample()
 	}
+	return in.ready()
 }
 
 // tenants describes what each family uses. Storage is reported only while the store is open.
 func (in *instance) tenants() []adminapi.Tenant {
-	tenants := make([]adminapi.Tenant, in.families())
+	tenants := make([]adminapi.Tenant, in.Families())
 	for i := range tenants {
 		tenants[i] = in.tenant(uint32(i + 1))
 	}
@@ -55,7 +50,7 @@ func (in *instance) tenant(family uint32) adminapi.Tenant {
 
 // sampleTenants brings the metrics by family up to date.
 func (in *instance) sampleTenants() {
-	m := in.observed.broker
+	m := in.metrics.Broker
 	for _, t := range in.tenants() {
 		family, full, frozen := strconv.FormatUint(uint64(t.Family), 10), 0.0, 0.0
 		if t.Frozen || t.Importing {

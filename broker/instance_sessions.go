@@ -1,30 +1,17 @@
 package broker
 
 import (
-	"errors"
 	"net"
 	"net/http"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/admin"
-	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
-
-// sessionDoor returns what sessions need to know of their listener.
-func (in *instance) sessionDoor(l config.Listener) session.Door {
-	door := session.Door{Hello: l.Hello, Name: l.Name}
-	if l.Auth == config.AuthToken {
-		door.Authority = in.host.keys.authority
-	}
-	if l.Auth == config.AuthPeer {
-		door.Principals = in.host.keys.principals
-	}
-	return door
-}
 
 // accept makes a session of each TCP connection or QUIC stream, until the listener is closed.
 func (in *instance) accept(
@@ -36,22 +23,16 @@ func (in *instance) accept(
 			return // closed
 		}
 		accepted := nc.(*transport.Accepted)
-		conn := newConn(accepted, int(in.config.Limits.FrameRecvMax), in.inbound)
+		conn := newConn(accepted, int(in.Config.Limits.FrameRecvMax), in.inbound)
 		in.session(conn, accepted, door)
 	}
 }
 
 // session serves a new connection in its own goroutine.
 func (in *instance) session(conn transport.Conn, accepted *transport.Accepted, door session.Door) {
-	if !in.serving.enter() {
+	if !in.acceptor.RunSession(func() *session.Session { return in.role.openSession(in, conn, accepted, door) }) {
 		conn.Abort() // the broker has ended
-		return
 	}
-	s := in.role.openSession(in, conn, accepted, door)
-	go func() {
-		s.Run()
-		in.serving.leave()
-	}()
 }
 
 // webSocket answers probes and makes sessions of upgrades (W-20). Paths are compared as they are: a multiplexer would redirect those that it
@@ -68,7 +49,7 @@ func (in *instance) webSocket(door session.Door) http.Handler {
 		if in.currentState() == adminapi.StatusStateStarting {
 			in.holdUntilReady(w, r)
 		}
-		in.upgrade(w, r, in.config.Origins, door)
+		in.upgrade(w, r, in.Config.Origins, door)
 	})
 }
 
@@ -79,28 +60,17 @@ func (in *instance) holdUntilReady(w http.ResponseWriter, r *http.Request) {
 	case <-r.Context().Done():
 		panic(http.ErrAbortHandler)
 	}
-	deadline := time.Now().Add(milliseconds(in.config.Limits.SessionWriteTimeoutMs))
+	deadline := time.Now().Add(domain.Ms(in.Config.Limits.SessionWriteTimeoutMs))
 	_ = http.NewResponseController(w).SetWriteDeadline(deadline) // on a closed connection the upgrade fails too
 }
 
 // upgrade makes a session of a request from one of the origins, or answers it with a refusal.
 func (in *instance) upgrade(w http.ResponseWriter, r *http.Request, origins []string, door session.Door) {
-	upgrader := transport.Upgrader{Origins: origins, MaxMessage: int(in.config.Limits.FrameRecvMax), Inbound: in.inbound}
+	upgrader := transport.Upgrader{Origins: origins, MaxMessage: int(in.Config.Limits.FrameRecvMax), Inbound: in.inbound}
 	conn, err := upgrader.Upgrade(w, r)
 	if err != nil {
-		in.upgradeRefused(r, err)
+		in.acceptor.UpgradeRefused(r, err)
 		return
 	}
-	accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
-	in.session(conn, accepted, door)
-}
-
-// upgradeRefused notes a request that became no session. What the peer sent is not in the log: it may be anything.
-func (in *instance) upgradeRefused(r *http.Request, err error) {
-	reason := upgradeHandshake
-	if errors.Is(err, transport.ErrOrigin) {
-		reason = upgradeOrigin
-	}
-	in.observed.broker.UpgradeRefusalsTotal.WithLabelValues(reason).Inc()
-	in.log.Info("upgrade refused", "reason", reason, "remote", r.RemoteAddr)
+	in.session(conn, acceptedOf(r.Context()), door)
 }

@@ -7,24 +7,40 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// leader is the role of a lifetime, which may answer only while its node holds the leader lease (CL-06).
-type leader struct {
-	term    *Term
-	cluster admin.Cluster
+// role is what differs between a single broker (standalone) and a cluster's leader (leader).
+type role interface {
+	// openSession makes a session of a connection.
+	openSession(*instance, transport.Conn, *transport.Accepted, session.Door) *session.Session
+	// adminHandler returns the admin interface.
+	adminHandler(admin.Options) http.Handler
+	// describeCluster returns the nodes, and how they differ.
+	describeCluster() adminapi.Cluster
 }
 
-func (l leader) replication() replication {
-	t := l.term
-	return replication{
-		files: t.Files, replicator: t.Replicator, retentionPaused: t.RetentionPaused, olderNodes: t.OlderNodes,
-		format: t.Format,
-	}
+// standalone is the role of a single broker, which depends on no other node.
+type standalone struct{}
+
+func (standalone) openSession(
+	in *instance, conn transport.Conn, accepted *transport.Accepted, door session.Door,
+) *session.Session {
+	return in.hub.Open(conn, accepted.Entry, door)
+}
+
+func (standalone) adminHandler(o admin.Options) http.Handler { return admin.Handler(o) }
+
+func (standalone) describeCluster() adminapi.Cluster { return adminapi.Cluster{} }
+
+// leader is the role of a lifetime, which may answer only while its node holds the leader lease (CL-06).
+type leader struct {
+	maySend func() bool
+	cluster admin.Cluster
 }
 
 func (l leader) describeCluster() adminapi.Cluster { return l.cluster.Describe() }
@@ -34,10 +50,10 @@ func (l leader) describeCluster() adminapi.Cluster { return l.cluster.Describe()
 func (l leader) openSession(
 	in *instance, conn transport.Conn, accepted *transport.Accepted, door session.Door,
 ) *session.Session {
-	s := in.hub.Open(leasedConn{conn, l.term.MaySend}, accepted.Entry, door)
+	s := in.hub.Open(leasedConn{conn, l.maySend}, accepted.Entry, door)
 	if relayed, ok := accepted.Raw().(relay); ok {
 		relayed.OnLeaving(func() {
-			s.SendAway(cmp.Or(relayed.DrainGrace(), milliseconds(in.config.Limits.DrainGraceMs)))
+			s.SendAway(cmp.Or(relayed.DrainGrace(), domain.Ms(in.Config.Limits.DrainGraceMs)))
 			if s.Negotiated() {
 				in.rpc.EndOpenStreams(s)
 			}
@@ -82,7 +98,7 @@ func (l leader) adminHandler(o admin.Options) http.Handler {
 	handler := admin.Handler(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != settings.AdminPathPageSession { // it becomes a session
-			w = leasedResponse{w, l.term.MaySend}
+			w = leasedResponse{w, l.maySend}
 		}
 		handler.ServeHTTP(w, r)
 	})

@@ -79,7 +79,7 @@ var mutants = []struct{ name, file, find, put, pkg, killedBy string }{
 		"cluster", "TestCorruptBlocksAreRepairedFromOtherNodes"},
 	{"CL-19 any listener of that name", "cluster/listeners.go", "Meets(*client.Policy)", "Meets(link.PolicyOf(own))",
 		"cluster", "TestWeakerListenerOfTheLeaderAdmitsNobody"},
-	{"CL-19 the live page is a request like any other", "front.go", "sessions := forwardAs(l)", "l.Auth = config.AuthAnonymous\nsessions := forwardAs(l)",
+	{"CL-19 the live page is a request like any other", "front_listeners.go", "sessions := forwardAs(l)", "l.Auth = config.AuthAnonymous\nsessions := forwardAs(l)",
 		"cluster", "TestMismatchClosesTheLivePageButNotTheAdminAPI"},
 	{"CL-21 a winner with a wrong clock serves", "cluster/replica/skew.go", "if !r.health.skewed || !r.settled() {", "if !r.health.skewed || !r.lead.served {",
 		"cluster", "TestWinnerWithAWrongClockHandsOverBeforeItServes"},
