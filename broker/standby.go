@@ -2,18 +2,19 @@ package broker
 
 import (
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/standby"
 	"github.com/fitzwire/fitz/broker/store"
 )
 
 // Standby keeps the index of all queues current on a cluster node that does not serve, so that the
 // start of its next lifetime does not read the backlog. It is safe for concurrent use.
-type Standby struct{ index standbyIndex }
+type Standby struct{ index standby.Index }
 
 // NewStandby returns a standby without an index. Of the options it uses the log and the clock, which
 // must be that of the broker that takes it over.
 func NewStandby(c *config.Config, options ...Option) *Standby {
 	s := newSetup(c, options)
-	return &Standby{standbyIndex{Limits: &c.Limits, Clock: s.Clock, Log: s.Log}}
+	return &Standby{standby.Index{Limits: &c.Limits, Clock: s.Clock, Log: s.Log}}
 }
 
 // Load discards the index, and builds another from one moment of the store in the background. It

@@ -118,7 +118,7 @@ clauses:
   A-64: {proof: [{test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
   A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestOlderClusterAndUnknownFamilyAreRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
   A-66: {proof: [{test: broker/revocation TestRevocationEndsButIsNeverShortened}, {test: broker/revocation TestLimitHasAWayOut}]}
-  A-70: {proof: [{test: broker TestNamedTokensAreReadStrictlyAndNeverQuoted}, {test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}]}
+  A-70: {proof: [{test: broker/internal/host TestNamedTokensAreReadStrictlyAndNeverQuoted}, {test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}]}
   A-71: {proof: [{test: broker/internal/e2e TestEveryPathHasItsLeastRole}, {test: broker/internal/e2e TestFollowerAndLeaderBothApplyRoles}]}
   A-72: {proof: [{test: broker/internal/e2e TestTokenForOneFamilyNeitherSeesNorChangesAnother}]}
   A-73: {proof: [{test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}, {test: broker/internal/e2e TestAnonymousConsoleSessionIsOnlyForItsFamily}]}

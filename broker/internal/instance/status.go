@@ -1,0 +1,54 @@
+package instance
+
+import (
+	"encoding/hex"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/internal/host"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+)
+
+func (in *instance) Status() adminapi.Status {
+	built := host.Build()
+	census := in.hub.Census()
+	s := adminapi.Status{
+		Program: built.Program, Version: built.Version, Commit: built.Commit, SpecFingerprint: built.Fingerprint,
+		Lifetime:      hex.EncodeToString(in.lifetime[:]),
+		StartedAt:     in.startedAt.UTC().Format(domain.MilliTime),
+		UptimeSeconds: in.Clock.Now().Sub(in.started).Round(time.Millisecond).Seconds(),
+		State:         in.currentState(),
+		Storage:       in.store.Status(),
+		Tenants:       in.tenants(),
+		Sessions: adminapi.Sessions{
+			TCP: uint64(census.TCP), Websocket: uint64(census.WebSocket), QUIC: uint64(census.QUIC),
+			Preauth: uint64(in.acceptor.Preauth.Len()), Paused: uint64(census.Paused)},
+		Listeners: make([]adminapi.Listener, 0, len(in.Doors)),
+	}
+	for _, d := range in.Doors {
+		s.Listeners = append(s.Listeners, adminapi.Listener{
+			Name: d.Config.Name, Transport: d.Config.Kind(), Address: d.Socket.Addr().String(), Auth: in.host.Asks(d.Config), Tls: d.Config.TLS != nil})
+	}
+	for _, d := range in.domains {
+		d.Status(&s)
+	}
+	s.Bounds = in.boundsInUse(census.OutboundBytes, s.RPC)
+	return s
+}
+
+// boundsInUse is how much is in use of the bounds that concern the whole process.
+func (in *instance) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.BoundUse {
+	limits := &in.Config.Limits
+	use := func(name string, used, limit int64) adminapi.BoundUse {
+		return adminapi.BoundUse{Name: name, Used: uint64(used), Limit: uint64(limit)}
+	}
+	return []adminapi.BoundUse{
+		use("connections_max", int64(in.acceptor.Slots.Used()), limits.ConnectionsMax),
+		use("preauth_sessions_max", int64(in.acceptor.Preauth.Len()), limits.PreauthSessionsMax),
+		use("inbound_total_bytes_max", in.inbound.Used(), limits.InboundTotalBytesMax),
+		use("outbound_total_bytes_max", outbound, limits.OutboundTotalBytesMax),
+		use("rpc_pending_max", int64(calls.Waiting), limits.RPCPendingMax),
+		use("rpc_running_max", int64(calls.Running), limits.RPCRunningMax),
+		use("attachment_pipe_bytes_max", in.attachment.PipeBytes(), limits.AttachmentPipeBytesMax),
+	}
+}
