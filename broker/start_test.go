@@ -21,6 +21,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/broker/store"
 )
 
 // retryClock hands the timers of the retries to the test.
@@ -189,4 +190,35 @@ func TestAddressThatIsNotUpIsRetried(t *testing.T) {
 			t.Errorf("error %v", err)
 		}
 	})
+}
+
+// closeCounter counts how often a listener is closed.
+type closeCounter struct {
+	net.Listener
+	closes atomic.Int32
+}
+
+func (l *closeCounter) Close() error {
+	l.closes.Add(1)
+	return l.Listener.Close()
+}
+
+func TestFailedStartClosesAGivenListenerOnce(t *testing.T) {
+	for name, failing := range map[string]broker.Option{
+		"before it listens": broker.WithRandom(strings.NewReader("")),
+		"at the store":      broker.WithDisk(func() (store.Engine, error) { return nil, errors.New("no disk") }),
+	} {
+		socket, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		given := &closeCounter{Listener: socket}
+		c := brokertest.Load(t, "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off")
+		c.Storage = config.StorageLocal
+		tcp := config.Listener{Transport: config.TransportTCP, Host: "127.0.0.1"}
+		_, err = broker.Start(t.Context(), c, broker.WithListener(tcp, given), failing)
+		if closes := given.closes.Load(); err == nil || closes != 1 {
+			t.Errorf("%s: closed %d times, error %v", name, closes, err)
+		}
+	}
 }

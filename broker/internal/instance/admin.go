@@ -39,7 +39,7 @@ func (in *instance) admin(d *host.Door) http.Handler {
 			SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished,
 		},
 	}
-	return in.role.adminHandler(o)
+	return in.adminHandler(o)
 }
 
 // inventory is what the admin interface shows of the lease domain.

@@ -25,7 +25,7 @@ func (in *instance) console() admin.Console {
 
 func (in *instance) overview() adminapi.Overview {
 	facts := overview.Facts{
-		Status: in.Status(), Cluster: in.role.describeCluster(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
+		Status: in.Status(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
 		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
 		Stranded: in.queue.StrandedQueues(),
 		Usage: func(family uint32, use func(name string, used, limit int64)) {
@@ -33,6 +33,9 @@ func (in *instance) overview() adminapi.Overview {
 				d.Usage(family, use)
 			}
 		},
+	}
+	if in.leads() {
+		facts.Cluster = in.Cluster.Describe()
 	}
 	facts.Stopped, facts.NearRetention = in.consumer.Troubles()
 	return overview.Of(&facts)

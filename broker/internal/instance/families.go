@@ -1,6 +1,8 @@
 package instance
 
 import (
+	"cmp"
+
 	"github.com/fitzwire/fitz/broker/families"
 	"github.com/fitzwire/fitz/broker/store"
 )
@@ -19,7 +21,7 @@ func (in *instance) newFamilyManager() *families.Manager {
 		Counters: map[store.Table]func(uint64) error{
 			store.QueueIDs: in.queue.RaiseIDs, store.KVVersions: in.kv.RaiseVersions, store.LeaseTokens: in.lease.RaiseTokens,
 		},
-		MergeRevocations: in.revocations.Merge, Format: in.term.Format,
+		MergeRevocations: in.revocations.Merge, Format: cmp.Or(in.Term, &Term{}).Format,
 	})
 }
 

@@ -48,6 +48,8 @@ type Setup struct {
 	StorageFailed func(error)
 	OpensAt       *clock.Instant // when earlier leaders have stopped answering; nil in a single broker
 	Standby       *standby.Index // nil if the queues are read from the store
+	Term          *Term          // nil in a single broker
+	Cluster       admin.Cluster  // of the node that has the Term
 }
 
 // NewSetup returns the setup of a broker without options.
@@ -72,9 +74,7 @@ type Running interface {
 type instance struct {
 	*Setup
 	host     *host.Host
-	role     role
 	acceptor *host.Acceptor
-	term     *Term // zero in a single broker
 
 	durable
 	metrics *host.Metrics
@@ -99,34 +99,24 @@ type instance struct {
 	closed      sync.Once
 }
 
-// Start runs a single broker behind the host's own doors, on its local store. It returns once
-// the host has its dependencies and the instance is ready. The host is left to the caller.
-func Start(ctx context.Context, h *host.Host, s *Setup) (Running, error) {
-	return start(h.Acceptor, s, standalone{}, &Term{}, func(in *instance) error {
-		if err := h.AwaitDependencies(ctx, in.serveHTTP); err != nil {
-			return err
-		}
-		return in.openLocalStore()
-	})
-}
-
-// Lead runs a cluster's lifetime behind a lifetime's acceptor, on the term's engine.
-func Lead(a *host.Acceptor, s *Setup, term *Term, cluster admin.Cluster) (Running, error) {
-	return start(a, s, leader{term.MaySend, cluster}, term, func(in *instance) error { return in.open(term.Engine, s.OpensAt) })
-}
-
-// start makes an instance, whose probes answer while openStore runs.
-func start(a *host.Acceptor, s *Setup, r role, term *Term, openStore func(*instance) error) (Running, error) {
-	in := &instance{
-		Setup: s, host: a.Host, role: r, acceptor: a, term: term, metrics: a.Metrics, becameReady: make(chan struct{}),
-	}
+// Start runs an instance behind the acceptor's doors, and returns once it is ready. After an error
+// the doors are closed. ctx limits a single broker's wait for the dependencies of its host.
+func Start(ctx context.Context, a *host.Acceptor, s *Setup) (Running, error) {
+	in := &instance{Setup: s, host: a.Host, acceptor: a, metrics: a.Metrics, becameReady: make(chan struct{})}
 	in.state.Store(adminapi.StatusStateStarting)
 	a.LimitClients()
 	if err := in.assemble(); err != nil {
+		in.CloseDoors()
 		return nil, err
 	}
 	in.listen()
-	if err := openStore(in); err != nil {
+	var err error
+	if in.leads() {
+		err = in.open(s.Term.Engine, s.OpensAt)
+	} else if err = in.host.AwaitDependencies(ctx, in.serveHTTP); err == nil {
+		err = in.openLocalStore()
+	}
+	if err != nil {
 		in.Abort() // a start that fails logs only its reason (ST-07)
 		return nil, err
 	}
@@ -155,7 +145,7 @@ func (in *instance) assemble() error {
 	leases := lease.New(lease.Options{
 		Limits: limits, Families: in.Families(), Clock: in.Clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(in.metrics.Registry), Log: in.Log})
 	in.notice = notice.New(limits, in.Clock, metrics.NewNotice(in.metrics.Registry))
-	in.durable = newDurable(in.Setup, in.metrics.Registry, leases, tokenSeed, in.term)
+	in.durable = newDurable(in.Setup, in.metrics.Registry, leases, tokenSeed)
 	in.rpc = rpc.New(limits, in.Families(), in.Clock, metrics.NewRPC(in.metrics.Registry))
 	in.rpc.Payloads = in.attachment
 	if in.OpensAt != nil {

@@ -30,8 +30,8 @@ func startInstance(t *testing.T, args ...string) *instance {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(h.Close)
-	in, err := Start(t.Context(), h, s)
+	t.Cleanup(h.Release)
+	in, err := Start(t.Context(), h.Acceptor, s)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,48 +9,34 @@ import (
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/broker/transport"
-	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// role is what differs between a single broker (standalone) and a cluster's leader (leader).
-type role interface {
-	// openSession makes a session of a connection.
-	openSession(*instance, transport.Conn, *transport.Accepted, session.Door) *session.Session
-	// adminHandler returns the admin interface.
-	adminHandler(admin.Options) http.Handler
-	// describeCluster returns the nodes, and how they differ.
-	describeCluster() adminapi.Cluster
+// Term has the fields of broker.Term.
+type Term struct {
+	Engine          store.Engine
+	MaySend         func() bool
+	Files           *filestore.Store
+	Replicator      store.Replicator
+	RetentionPaused func() bool
+	OlderNodes      func() (known, possible bool)
+	Format          func() uint64
 }
 
-// standalone is the role of a single broker, which depends on no other node.
-type standalone struct{}
+// leads reports whether the instance is a cluster's lifetime, which may answer only while its node
+// holds the leader lease (CL-06).
+func (in *instance) leads() bool { return in.Term != nil }
 
-func (standalone) openSession(
-	in *instance, conn transport.Conn, accepted *transport.Accepted, door session.Door,
-) *session.Session {
-	return in.hub.Open(conn, accepted.Entry, door)
-}
-
-func (standalone) adminHandler(o admin.Options) http.Handler { return admin.Handler(o) }
-
-func (standalone) describeCluster() adminapi.Cluster { return adminapi.Cluster{} }
-
-// leader is the role of a lifetime, which may answer only while its node holds the leader lease (CL-06).
-type leader struct {
-	maySend func() bool
-	cluster admin.Cluster
-}
-
-func (l leader) describeCluster() adminapi.Cluster { return l.cluster.Describe() }
-
-// openSession makes a session whose output waits for the leader lease. It is sent away when the node
-// that relays it shuts down.
-func (l leader) openSession(
-	in *instance, conn transport.Conn, accepted *transport.Accepted, door session.Door,
-) *session.Session {
-	s := in.hub.Open(leasedConn{conn, l.maySend}, accepted.Entry, door)
+// openSession makes a session of a connection. A leader's session sends only under the leader lease,
+// and is sent away when the node that relays it shuts down.
+func (in *instance) openSession(conn transport.Conn, accepted *transport.Accepted, door session.Door) *session.Session {
+	if !in.leads() {
+		return in.hub.Open(conn, accepted.Entry, door)
+	}
+	s := in.hub.Open(leasedConn{conn, in.Term.MaySend}, accepted.Entry, door)
 	if relayed, ok := accepted.Raw().(relay); ok {
 		relayed.OnLeaving(func() {
 			s.SendAway(cmp.Or(relayed.DrainGrace(), domain.Ms(in.Config.Limits.DrainGraceMs)))
@@ -92,13 +78,16 @@ func (c leasedConn) Linger(timeout time.Duration, bytes int) bool {
 	return c.Conn.Linger(timeout, bytes)
 }
 
-// adminHandler is admin.Handler, with answers that wait for the leader lease too.
-func (l leader) adminHandler(o admin.Options) http.Handler {
-	o.Cluster, o.Forwarded = l.cluster, true
+// adminHandler is admin.Handler. A leader's answers wait for the leader lease too.
+func (in *instance) adminHandler(o admin.Options) http.Handler {
+	if !in.leads() {
+		return admin.Handler(o)
+	}
+	o.Cluster, o.Forwarded = in.Cluster, true
 	handler := admin.Handler(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != settings.AdminPathPageSession { // it becomes a session
-			w = leasedResponse{w, l.maySend}
+			w = leasedResponse{w, in.Term.MaySend}
 		}
 		handler.ServeHTTP(w, r)
 	})

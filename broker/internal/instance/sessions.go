@@ -31,7 +31,7 @@ func (in *instance) accept(
 
 // session serves a new connection in its own goroutine.
 func (in *instance) session(conn transport.Conn, accepted *transport.Accepted, door session.Door) {
-	if !in.acceptor.RunSession(func() *session.Session { return in.role.openSession(in, conn, accepted, door) }) {
+	if !in.acceptor.RunSession(func() *session.Session { return in.openSession(conn, accepted, door) }) {
 		conn.Abort() // the broker has ended
 	}
 }

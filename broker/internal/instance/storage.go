@@ -23,7 +23,6 @@ import (
 	"github.com/fitzwire/fitz/broker/revocation"
 	"github.com/fitzwire/fitz/broker/schedule"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
@@ -49,21 +48,9 @@ type durable struct {
 	cleanStops store.CleanStops // nil if nothing is withheld after a start, or the engine keeps no mark
 }
 
-// Term has the fields of broker.Term.
-type Term struct {
-	Engine          store.Engine
-	MaySend         func() bool
-	Files           *filestore.Store
-	Replicator      store.Replicator
-	RetentionPaused func() bool
-	OlderNodes      func() (known, possible bool)
-	Format          func() uint64
-}
-
 // newDurable makes domains that refuse every request until open has succeeded.
-func newDurable(
-	s *Setup, registry *prometheus.Registry, leases *lease.Domain, tokenSeed [32]byte, term *Term,
-) durable {
+func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, tokenSeed [32]byte) durable {
+	term := cmp.Or(s.Term, &Term{})
 	c, d := s.Config, durable{lease: leases, withholds: s.OpensAt != nil}
 	d.store = store.New(&c.Limits, s.Clock, metrics.NewStorage(registry), s.StorageFailed)
 	d.store.Divide(s.Families(), c.StorageQuotas)
@@ -179,7 +166,7 @@ func Repairs() []func(*store.Repair) {
 
 // CheckData loads the durable domains without an instance, and writes the result of each one's check.
 func CheckData(s *Setup, engine store.Engine, out io.Writer) error {
-	d := newDurable(s, prometheus.NewRegistry(), nil, [32]byte{}, &Term{})
+	d := newDurable(s, prometheus.NewRegistry(), nil, [32]byte{})
 	defer d.store.Close()
 	if err := d.open(engine, s.OpensAt); err != nil {
 		return err
