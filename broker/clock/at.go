@@ -1,6 +1,9 @@
 package clock
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // At calls f once, when c reaches the instant at. If at has passed, f is called at once, in another
 // goroutine, also on a Manual clock.
@@ -31,4 +34,17 @@ func pin(timer Timer, at Instant) {
 	if t, manual := timer.(*manualTimer); manual && t.align(at) {
 		go t.f() // no further Advance may come, and the caller may hold a lock that f needs
 	}
+}
+
+// Sleep waits until d has passed on c, wake has a value or ctx ends. wake may be nil. It reports
+// false if ctx has ended.
+func Sleep(ctx context.Context, c Clock, d time.Duration, wake <-chan struct{}) bool {
+	passed := make(chan struct{})
+	defer c.AfterFunc(d, func() { close(passed) }).Stop()
+	select {
+	case <-passed:
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }

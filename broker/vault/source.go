@@ -59,20 +59,10 @@ type source struct {
 func (s *source) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause := s.round(ctx)
-		s.sleep(ctx, min(pause, hurryPause), nil)
+		clock.Sleep(ctx, s.clock, min(pause, hurryPause), nil)
 		if pause > hurryPause {
-			s.sleep(ctx, pause-hurryPause, s.hurried)
+			clock.Sleep(ctx, s.clock, pause-hurryPause, s.hurried)
 		}
-	}
-}
-
-func (s *source) sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) {
-	passed := make(chan struct{})
-	defer s.clock.AfterFunc(d, func() { close(passed) }).Stop()
-	select {
-	case <-passed:
-	case <-wake:
-	case <-ctx.Done():
 	}
 }
 

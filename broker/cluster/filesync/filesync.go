@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/cluster/replica"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
@@ -94,14 +95,7 @@ const retryPause = bounds.ClusterConfirmMs * time.Millisecond
 
 // pause waits for a time or for a signal, which may be nil. It reports false when the node stops.
 func (s *Sync) pause(d time.Duration, signal <-chan struct{}) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-signal:
-	case <-s.ctx.Done():
-	}
-	return s.ctx.Err() == nil
+	return clock.Sleep(s.ctx, clock.System(), d, signal)
 }
 
 func wake(signal chan<- struct{}) {

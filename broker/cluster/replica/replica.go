@@ -195,15 +195,7 @@ func (r *Replica) must(err error) {
 
 // sleep reports whether the ticks have passed before Stop.
 func (r *Replica) sleep(ticks int) bool {
-	passed := make(chan struct{})
-	timer := r.Clock.AfterFunc(time.Duration(ticks)*tick, func() { close(passed) })
-	select {
-	case <-passed:
-		return true
-	case <-r.ctx.Done():
-		timer.Stop()
-		return false
-	}
+	return clock.Sleep(r.ctx, r.Clock, time.Duration(ticks)*tick, nil)
 }
 
 // acquire takes a semaphore, unless ctx ends first.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
 )
 
 // Pacing of the retries at the start.
@@ -36,12 +38,7 @@ func (h *Host) AwaitDependencies(ctx context.Context, bound func(*Door)) error {
 			nextLog = now.Add(retryLogEvery)
 			h.Log.Warn("not ready, retrying", "error", missing)
 		}
-		passed := make(chan struct{})
-		timer := h.Clock.AfterFunc(pause, func() { close(passed) })
-		select {
-		case <-passed:
-		case <-ctx.Done():
-			timer.Stop()
+		if !clock.Sleep(ctx, h.Clock, pause, nil) {
 			return errors.Join(ctx.Err(), missing)
 		}
 	}
