@@ -23,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -50,7 +51,7 @@ type Options struct {
 // Hub is a running embedded broker. It is safe for concurrent use.
 type Hub struct {
 	broker *broker.Broker
-	memory *pipeListener
+	memory *transport.Handoff
 	urls   []string
 }
 
@@ -74,7 +75,7 @@ func start(ctx context.Context, o Options, more ...broker.Option) (*Hub, error) 
 	for _, warning := range c.Warnings {
 		log.Warn(warning)
 	}
-	h := &Hub{memory: newPipeListener()}
+	h := &Hub{memory: transport.NewHandoff(pipeAddr{})}
 	dir := disk.Options{Dir: c.DataDir, Limits: &c.Limits, Log: log, Fail: exitOnFailure}
 	h.broker, err = broker.Start(ctx, c, append([]broker.Option{
 		broker.WithLog(log),
@@ -121,7 +122,7 @@ func (h *Hub) Connect(ctx context.Context, options ...fitz.Option) (*fitz.Client
 
 // Dial opens an in-memory connection to the broker, with the framing of TCP and the permissions of [Hub.Connect]. It
 // ignores network and address. Pass it to [fitz.WithDialer] in code that calls [fitz.Connect] itself.
-func (h *Hub) Dial(ctx context.Context, _, _ string) (net.Conn, error) { return h.memory.dial(ctx) }
+func (h *Hub) Dial(ctx context.Context, _, _ string) (net.Conn, error) { return h.dial(ctx) }
 
 // URLs returns the URLs of [Options.Listen] in the same order, with the ports that were picked.
 func (h *Hub) URLs() []string { return slices.Clone(h.urls) }

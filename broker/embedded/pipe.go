@@ -5,54 +5,24 @@ import (
 	"errors"
 	"io"
 	"net"
-	"sync"
 	"syscall"
 	"time"
 )
 
-// pipeListener accepts the in-memory connections that dial makes.
-type pipeListener struct {
-	offered chan net.Conn
-	closed  chan struct{}
-	close   func()
-}
-
-func newPipeListener() *pipeListener {
-	closed := make(chan struct{})
-	return &pipeListener{offered: make(chan net.Conn), closed: closed, close: sync.OnceFunc(func() { close(closed) })}
-}
-
 var errStopped = errors.New("the embedded broker has stopped")
 
-// dial waits while the broker is at connections_max.
-func (l *pipeListener) dial(ctx context.Context) (net.Conn, error) {
+// dial makes an in-memory connection. It waits while the broker is at connections_max.
+func (h *Hub) dial(ctx context.Context) (net.Conn, error) {
 	brokerIn, clientOut := net.Pipe()
 	clientIn, brokerOut := net.Pipe()
-	select {
-	case l.offered <- &pipe{brokerIn, brokerOut}:
-		return &pipe{clientIn, clientOut}, nil
-	case <-l.closed:
+	switch err := h.memory.Pass(ctx, &pipe{brokerIn, brokerOut}); {
+	case errors.Is(err, net.ErrClosed):
 		return nil, errStopped
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	case err != nil:
+		return nil, err
 	}
+	return &pipe{clientIn, clientOut}, nil
 }
-
-func (l *pipeListener) Accept() (net.Conn, error) {
-	select {
-	case nc := <-l.offered:
-		return nc, nil
-	case <-l.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (l *pipeListener) Close() error {
-	l.close()
-	return nil
-}
-
-func (l *pipeListener) Addr() net.Addr { return pipeAddr{} }
 
 type pipeAddr struct{}
 

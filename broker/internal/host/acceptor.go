@@ -28,8 +28,8 @@ type Acceptor struct {
 
 	// adminSlots are those of the admin interface, which answers when clients have taken all others.
 	adminSlots *transport.Slots
-	handoffs   map[string]*handoff // by the name of a listener
-	servers    []*http.Server      // of WebSocket listeners
+	handoffs   map[string]*transport.Handoff // by the name of a listener
+	servers    []*http.Server                // of WebSocket listeners
 	admins     []*http.Server
 
 	stop          context.CancelFunc
@@ -41,7 +41,7 @@ type Acceptor struct {
 // newAcceptor returns an acceptor that limits only the total number of connections.
 func newAcceptor(h *Host, s *Setup, o *Metrics) *Acceptor {
 	a := &Acceptor{
-		Setup: s, Host: h, Metrics: o, handoffs: map[string]*handoff{},
+		Setup: s, Host: h, Metrics: o, handoffs: map[string]*transport.Handoff{},
 		Slots: transport.NewSlots(h.Connections), adminSlots: transport.NewSlots(bounds.AdminConnectionsMax),
 	}
 	a.Running, a.stop = context.WithCancel(context.Background())

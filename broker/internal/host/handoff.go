@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"sync"
 
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/transport"
@@ -49,46 +48,14 @@ func (a *Acceptor) Pass(ctx context.Context, listener string, nc net.Conn) error
 	if h == nil {
 		return ErrNoListener
 	}
-	select {
-	case h.conns <- nc:
-		return nil
-	case <-h.closed:
-		return net.ErrClosed
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// handoff is a listener whose connections come from Pass.
-type handoff struct {
-	address net.Addr
-	conns   chan net.Conn
-	closed  chan struct{}
-	once    sync.Once
+	return h.Pass(ctx, nc)
 }
 
 // newHandoff returns the handoff of a door's listener, or nil for the second socket of localhost.
-func (a *Acceptor) newHandoff(d *Door) *handoff {
+func (a *Acceptor) newHandoff(d *Door) *transport.Handoff {
 	if a.handoffs[d.Config.Name] != nil {
 		return nil
 	}
-	h := &handoff{address: d.Socket.Addr(), conns: make(chan net.Conn), closed: make(chan struct{})}
-	a.handoffs[d.Config.Name] = h
-	return h
-}
-
-func (h *handoff) Addr() net.Addr { return h.address }
-
-func (h *handoff) Accept() (net.Conn, error) {
-	select {
-	case nc := <-h.conns:
-		return nc, nil
-	case <-h.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (h *handoff) Close() error {
-	h.once.Do(func() { close(h.closed) })
-	return nil
+	a.handoffs[d.Config.Name] = transport.NewHandoff(d.Socket.Addr())
+	return a.handoffs[d.Config.Name]
 }
