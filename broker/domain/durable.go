@@ -3,7 +3,6 @@ package domain
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -201,12 +200,7 @@ func (d *Durable[F]) Disconnect(s peer.Session) bool {
 }
 
 // Available returns why the store does not take a request of an operator, or nil.
-func (d *Shared) Available(need store.Need) error {
-	if reason := d.Store.Refusal(need); reason != "" {
-		return errors.New(reason)
-	}
-	return nil
-}
+func (d *Shared) Available(need store.Need) error { return d.Store.Available(need) }
 
 // Slices works through a family for an operator. slice runs in a turn and reports whether more is left; yield gets its items without the lock.
 func Slices[F DurableFamily, T any](ctx context.Context, d *Durable[F], number uint32, yield func(T) bool, slice func(F) (items []T, more bool)) error {

@@ -99,8 +99,8 @@ func (m *Manager) operate(family uint32, need store.Need, operation func(store.T
 	if family > m.Store.Families() {
 		return ErrUnknown
 	}
-	if reason := m.Store.Refusal(need); reason != "" {
-		return errors.New(reason)
+	if err := m.Store.Available(need); err != nil {
+		return err
 	}
 	if need > store.Reading && m.Format != nil && m.Format() < store.FirstFormatWithFamilyStates {
 		return ErrOldFormat

@@ -78,7 +78,7 @@ func (l *List) find(t Target) (_ period, found bool) {
 func (l *List) Add(t Target, duration time.Duration) (adminapi.Revocation, error) {
 	l.changing.Lock()
 	defer l.changing.Unlock()
-	switch err := l.refusal(store.Reading); {
+	switch err := l.store.Available(store.Reading); {
 	case err != nil: // the list is not loaded
 		return adminapi.Revocation{}, err
 	case t.Family > l.store.Families():
@@ -125,7 +125,7 @@ func (l *List) Remove(t Target) (found bool, err error) {
 	l.changing.Lock()
 	defer l.changing.Unlock()
 	if _, found = l.find(t); !found {
-		return false, l.refusal(store.Reading)
+		return false, l.store.Available(store.Reading)
 	}
 	return true, l.write([]Target{t}, nil)
 }
@@ -149,7 +149,7 @@ func (l *List) survey(family uint32, now time.Time) (ended []Target, inForce int
 // write stores a change and then applies it. It counts as a removal, so that neither a quota nor
 // the reserve of a full disk keeps an operator from locking out the client that has filled them.
 func (l *List) write(removed []Target, added map[Target]period) error {
-	if err := l.refusal(store.Removing); err != nil {
+	if err := l.store.Available(store.Removing); err != nil {
 		return err
 	}
 	var batch store.Batch
@@ -175,13 +175,6 @@ func (l *List) write(removed []Target, added map[Target]period) error {
 	return nil
 }
 
-func (l *List) refusal(need store.Need) error {
-	if reason := l.store.Refusal(need); reason != "" {
-		return errors.New(reason)
-	}
-	return nil
-}
-
 func (l *List) setLocked(t Target, p period) {
 	if l.families[t.Family] == nil {
 		l.families[t.Family] = map[Target]period{}
@@ -191,7 +184,7 @@ func (l *List) setLocked(t Target, p period) {
 
 // InForce returns a family's revocations that have not ended, ordered by claim and value.
 func (l *List) InForce(family uint32) ([]adminapi.Revocation, error) {
-	if err := l.refusal(store.Reading); err != nil {
+	if err := l.store.Available(store.Reading); err != nil {
 		return nil, err
 	}
 	l.mu.RLock()

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"errors"
 	"io"
 	"slices"
 
@@ -33,8 +32,8 @@ func (t Tenant) Export(ctx context.Context, w io.Writer) error {
 // writeCopy writes the rows that pick selects of one moment, and their files. export is nil in a backup. One copy runs at a time,
 // because each keeps old data from being freed; others wait until ctx ends.
 func (s *Store) writeCopy(ctx context.Context, w io.Writer, export *backup.Export, pick func(Source) (Source, error)) error {
-	if reason := s.Refusal(Reading); reason != "" {
-		return errors.New(reason)
+	if err := s.Available(Reading); err != nil {
+		return err
 	}
 	select {
 	case s.copying <- struct{}{}:

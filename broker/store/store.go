@@ -5,6 +5,7 @@
 package store
 
 import (
+	"errors"
 	"log/slog"
 	"runtime"
 	"sync"
@@ -166,6 +167,14 @@ func (s *Store) Fail(err error) {
 // It ignores quotas and shares; requests of a family ask Tenant.Refusal.
 func (s *Store) Refusal(need Need) string {
 	return s.refusal(need, s.pending.Load() > s.limits.StoragePendingBytesMax)
+}
+
+// Available is Refusal as an error, for the requests of an operator.
+func (s *Store) Available(need Need) error {
+	if reason := s.Refusal(need); reason != "" {
+		return errors.New(reason)
+	}
+	return nil
 }
 
 // refusal is Refusal; behind reports whether storage_pending_bytes_max leaves the caller no room.
