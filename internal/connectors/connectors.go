@@ -13,17 +13,20 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 )
 
+// Realm is the realm of everything that fitz-connect keeps.
+const Realm = "fitz-connect"
+
 // The keyspaces have one key for each connector: its name.
 const (
-	Definitions = "kv://fitz-connect/connectors/definitions" // YAML
-	Statuses    = "kv://fitz-connect/connectors/status"      // adminapi.Connector as JSON
+	Definitions = "kv://" + Realm + "/connectors/definitions" // YAML
+	Statuses    = "kv://" + Realm + "/connectors/status"      // adminapi.Connector as JSON
 )
 
 // Lease returns the route of the lease that a connector's runner holds.
-func Lease(name string) string { return "lease://fitz-connect/runners/" + name }
+func Lease(name string) string { return "lease://" + Realm + "/runners/" + name }
 
 // DeadLetters returns the queue of the messages that a source could not put into its own queue.
-func DeadLetters(name string) string { return "queue://fitz-connect/dead/" + name }
+func DeadLetters(name string) string { return "queue://" + Realm + "/dead/" + name }
 
 // The states of a connector.
 const (
