@@ -4,11 +4,15 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
 // AdminOptions returns the options that every admin interface has, whether it answers or forwards.
@@ -56,4 +60,60 @@ func (a *Acceptor) DrainAdmin(ctx context.Context) {
 // AdminRefused counts a request that the admin interface refused.
 func (a *Acceptor) AdminRefused(reason string) {
 	a.Metrics.Broker.AdminRefusalsTotal.WithLabelValues(reason).Inc()
+}
+
+// PageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
+func (h *Host) PageAccess(l config.Listener, holder admin.Holder) adminapi.PageAccess {
+	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: h.adminTokenUse(l)}
+	access.Name, access.Role, access.Family = holder.Name, holder.Role, holder.Family
+	exists := func(has func(config.Listener) bool) bool {
+		return slices.ContainsFunc(h.Doors, func(d *Door) bool { return d.Config.Transport == config.TransportWebSocket && has(d.Config) })
+	}
+	switch {
+	case !holder.Has(settings.AdminPaths[settings.AdminPathPageSession].Role):
+		access.Problem = "the admin token has the role " + holder.Role
+	case !exists(func(config.Listener) bool { return true }):
+		access.Problem = "the broker has no WebSocket listener"
+	case exists(func(ws config.Listener) bool { return requiredCA(ws) != "" && requiredCA(ws) != requiredCA(l) }):
+		access.Problem = "a WebSocket listener requires client certificates that the admin listener does not require"
+	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthPeer }):
+		access.Problem = "a WebSocket listener has auth peer, which the page cannot use"
+	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthToken }):
+		access.Auth = adminapi.PageAccessAuthToken
+	case !holder.Sees(settings.AnonymousFamily):
+		access.Problem = "the admin token is not for the family of anonymous sessions"
+	default:
+		access.Auth = adminapi.PageAccessAuthAnonymous
+	}
+	return access
+}
+
+// adminTokenUse returns whether an admin listener has a token, and whether it needs one for reading.
+func (h *Host) adminTokenUse(l config.Listener) string {
+	switch {
+	case !h.keys.hasAdminTokens():
+		return adminapi.PageAccessAdminTokenNone
+	case h.Config.AdminOpenReads && l.Loopback():
+		return adminapi.PageAccessAdminTokenOptional
+	}
+	return adminapi.PageAccessAdminTokenRequired
+}
+
+// requiredCA returns the file whose certificates must have signed that of a client, or the empty text.
+func requiredCA(l config.Listener) string {
+	if l.TLS == nil || l.TLS.ClientAuth != config.ClientAuthRequired {
+		return ""
+	}
+	return l.TLS.ClientCAFile
+}
+
+// Asks reports whether clients of a listener must show a token.
+func (h *Host) Asks(l config.Listener) string {
+	if l.Auth == config.AuthToken || l.Transport == config.TransportAdmin && h.adminTokenUse(l) == adminapi.PageAccessAdminTokenRequired {
+		return adminapi.ListenerAuthToken
+	}
+	if l.Auth == config.AuthPeer {
+		return adminapi.ListenerAuthPeer
+	}
+	return adminapi.ListenerAuthAnonymous
 }
