@@ -176,14 +176,15 @@ func (a *Authority) refresh(ctx context.Context, set *keySet) {
 		if due <= earliest {
 			asked = nil // a fetch is due already, which answers this one too
 		}
-		alarm := a.alarmAt(due)
+		passed := make(chan struct{})
+		timer := clock.At(a.clock, due, func() { close(passed) })
 		select {
 		case <-ctx.Done():
 		case <-asked:
 			due = earliest
-		case <-alarm.passed:
+		case <-passed:
 		}
-		alarm.timer.Stop()
+		timer.Stop()
 		now := a.clock.Now()
 		switch {
 		case ctx.Err() != nil:
@@ -205,17 +206,6 @@ func drain(asked chan struct{}) {
 	case <-asked:
 	default:
 	}
-}
-
-// alarm is a timer that can be waited for.
-type alarm struct {
-	timer  clock.Timer
-	passed chan struct{}
-}
-
-func (a *Authority) alarmAt(due clock.Instant) alarm {
-	passed := make(chan struct{})
-	return alarm{clock.At(a.clock, due, func() { close(passed) }), passed}
 }
 
 // client fetches key sets. It follows no redirect, which could lead to where no operator pointed, and takes nothing compressed, so that

@@ -11,6 +11,7 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -122,7 +123,20 @@ func (h *Hub) Connect(ctx context.Context, options ...fitz.Option) (*fitz.Client
 
 // Dial opens an in-memory connection to the broker, with the framing of TCP and the permissions of [Hub.Connect]. It
 // ignores network and address. Pass it to [fitz.WithDialer] in code that calls [fitz.Connect] itself.
-func (h *Hub) Dial(ctx context.Context, _, _ string) (net.Conn, error) { return h.dial(ctx) }
+// It waits while the broker is at connections_max.
+func (h *Hub) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+	brokerIn, clientOut := net.Pipe()
+	clientIn, brokerOut := net.Pipe()
+	switch err := h.memory.Pass(ctx, &pipe{brokerIn, brokerOut}); {
+	case errors.Is(err, net.ErrClosed):
+		return nil, errStopped
+	case err != nil:
+		return nil, err
+	}
+	return &pipe{clientIn, clientOut}, nil
+}
+
+var errStopped = errors.New("the embedded broker has stopped")
 
 // URLs returns the URLs of [Options.Listen] in the same order, with the ports that were picked.
 func (h *Hub) URLs() []string { return slices.Clone(h.urls) }

@@ -1,28 +1,12 @@
 package embedded
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
 	"syscall"
 	"time"
 )
-
-var errStopped = errors.New("the embedded broker has stopped")
-
-// dial makes an in-memory connection. It waits while the broker is at connections_max.
-func (h *Hub) dial(ctx context.Context) (net.Conn, error) {
-	brokerIn, clientOut := net.Pipe()
-	clientIn, brokerOut := net.Pipe()
-	switch err := h.memory.Pass(ctx, &pipe{brokerIn, brokerOut}); {
-	case errors.Is(err, net.ErrClosed):
-		return nil, errStopped
-	case err != nil:
-		return nil, err
-	}
-	return &pipe{clientIn, clientOut}, nil
-}
 
 type pipeAddr struct{}
 

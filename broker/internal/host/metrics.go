@@ -100,15 +100,19 @@ func (o *Metrics) Gather() ([]*dto.MetricFamily, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.host.sampleVault()
-	ready := 0.0
-	if o.Sample() {
-		ready = 1
-	}
-	o.Broker.Ready.Set(ready)
+	o.Broker.Ready.Set(Flag(o.Sample()))
 	if o.droppedLines != nil {
 		n := o.droppedLines()
 		o.Broker.LogDroppedLinesTotal.Add(float64(n - o.dropped))
 		o.dropped = n
 	}
 	return prometheus.Gatherers{o.Registry, o.process}.Gather()
+}
+
+// Flag returns the value of a gauge that shows a condition.
+func Flag(set bool) float64 {
+	if set {
+		return 1
+	}
+	return 0
 }

@@ -27,11 +27,7 @@ func (h *Host) Remote() reload.Remote {
 // sampleVault brings the secret store's metrics up to date. Without a store they have no series.
 func (h *Host) sampleVault() {
 	for _, s := range h.Vault.Statuses() {
-		failing := 0.0
-		if s.Failure != nil {
-			failing = 1
-		}
-		h.metrics.vault.Failing.WithLabelValues(s.Source).Set(failing)
+		h.metrics.vault.Failing.WithLabelValues(s.Source).Set(Flag(s.Failure != nil))
 	}
 }
 

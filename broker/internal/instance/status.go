@@ -2,10 +2,12 @@ package instance
 
 import (
 	"encoding/hex"
+	"strconv"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/internal/host"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 )
 
@@ -50,5 +52,59 @@ func (in *instance) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.B
 		use("rpc_pending_max", int64(calls.Waiting), limits.RPCPendingMax),
 		use("rpc_running_max", int64(calls.Running), limits.RPCRunningMax),
 		use("attachment_pipe_bytes_max", in.attachment.PipeBytes(), limits.AttachmentPipeBytesMax),
+	}
+}
+
+// sample brings the metrics up to date that are looked at on request.
+func (in *instance) sample() (ready bool) {
+	in.metrics.Broker.Connections.Set(float64(in.acceptor.Slots.Used()))
+	in.hub.Sample()
+	in.store.Sample()
+	in.sampleTenants()
+	in.queue.SampleRoutes(in.Families(), in.Config.QueueMetrics)
+	for _, d := range in.domains {
+		d.Sample()
+	}
+	return in.ready()
+}
+
+// tenants describes what each family uses. Storage is reported only while the store is open.
+func (in *instance) tenants() []adminapi.Tenant {
+	tenants := make([]adminapi.Tenant, in.Families())
+	for i := range tenants {
+		tenants[i] = in.tenant(uint32(i + 1))
+	}
+	return tenants
+}
+
+func (in *instance) tenant(family uint32) adminapi.Tenant {
+	stored := in.store.For(family)
+	t := adminapi.Tenant{Family: family, Connections: uint64(in.hub.Connections(family)), StorageQuotaBytes: uint64(stored.Quota())}
+	if in.store.Refusal(store.Reading) != "" {
+		return t
+	}
+	state := stored.State()
+	t.StorageBytes, t.StorageProblem = uint64(stored.Usage()), stored.Full()
+	t.Frozen, t.Importing = state.Frozen, state.Importing
+	if state.Frozen && !state.Importing {
+		row, err := stored.FirstRow()
+		t.Empty = row == "" && err == nil
+	}
+	if state.IDMask != 0 {
+		t.DataID = stored.DataID()
+	}
+	return t
+}
+
+// sampleTenants brings the metrics by family up to date.
+func (in *instance) sampleTenants() {
+	m := in.metrics.Broker
+	for _, t := range in.tenants() {
+		family := strconv.FormatUint(uint64(t.Family), 10)
+		m.FamilyConnections.WithLabelValues(family).Set(float64(t.Connections))
+		m.FamilyStorageBytes.WithLabelValues(family).Set(float64(t.StorageBytes))
+		m.FamilyStorageQuotaBytes.WithLabelValues(family).Set(float64(t.StorageQuotaBytes))
+		m.FamilyFrozen.WithLabelValues(family).Set(host.Flag(t.Frozen || t.Importing))
+		m.FamilyStorageFull.WithLabelValues(family).Set(host.Flag(t.StorageProblem != ""))
 	}
 }
