@@ -241,9 +241,11 @@ func (r *Record) Full() string {
 }
 
 // Find returns the field of that name, nil when there is none.
-func (r *Record) Find(name string) *Field {
-	if i := slices.IndexFunc(r.Fields, func(f *Field) bool { return f.Name == name }); i >= 0 {
-		return r.Fields[i]
+func (r *Record) Find(name string) *Field { return named(r.Fields, name) }
+
+func named(fields []*Field, name string) *Field {
+	if i := slices.IndexFunc(fields, func(f *Field) bool { return f.Name == name }); i >= 0 {
+		return fields[i]
 	}
 	return nil
 }

@@ -2,58 +2,24 @@ package dotnet
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
-
-// carriedField pairs a later field of an item with its place in the carrier's element.
-type carriedField struct{ item, element *descriptor.Field }
-
-// itemRecords returns the types that the items of a list can have.
-func itemRecords(list *descriptor.Field) []*descriptor.Record {
-	item := list.Elem.Record
-	if item.Part != descriptor.UnionPart {
-		return []*descriptor.Record{item}
-	}
-	var records []*descriptor.Record
-	for _, form := range item.Forms {
-		records = append(records, form.Record)
-	}
-	return records
-}
-
-// carried returns the fields of a carrier that a type of item has, and those that it lacks.
-func carried(carrier *descriptor.Field, item *descriptor.Record) (has []carriedField, lacks []*descriptor.Field) {
-	for _, field := range carrier.Elem.Record.Fields[1:] {
-		same := func(later *descriptor.Field) bool { return later.Name == field.Name && later.Needs == carrier.Needs }
-		if i := slices.IndexFunc(item.Later, same); i >= 0 {
-			has = append(has, carriedField{item.Later[i], field})
-		} else {
-			lacks = append(lacks, field)
-		}
-	}
-	return has, lacks
-}
 
 // splitCarrier writes the statement that collects a carrier from the items of its list.
 func (f *file) splitCarrier(carrier *descriptor.Field) {
 	element := carrier.Elem.Record
 	f.P("        var %s = Writer.Split(%s, (item, index) => item switch", written(carrier), written(carrier.Extends))
 	f.P("        {")
-	for _, item := range itemRecords(carrier.Extends) {
-		has, _ := carried(carrier, item)
-		if len(has) == 0 {
-			continue
-		}
+	for _, h := range carrier.Extended() {
 		var set []string
 		values := []string{wireProperty(element.Fields[0]) + " = index"}
-		for _, field := range has {
-			set = append(set, "one."+wireProperty(field.item)+" is not null")
-			values = append(values, wireProperty(field.element)+" = one."+wireProperty(field.item))
+		for _, field := range h.Has {
+			set = append(set, "one."+wireProperty(field)+" is not null")
+			values = append(values, wireProperty(element.Find(field.Name))+" = one."+wireProperty(field))
 		}
-		f.P("            %s one when %s =>", typeName(item), strings.Join(set, " || "))
+		f.P("            %s one when %s =>", typeName(h.Record), strings.Join(set, " || "))
 		f.P("                new %s { %s },", typeName(element), strings.Join(values, ", "))
 	}
 	f.P("            _ => null,")
@@ -71,14 +37,13 @@ func (f *file) mergeCarrier(carrier *descriptor.Field, present string) {
 	f.P("                later => later.%s,", wireProperty(element.Fields[0]))
 	f.P("                (item, later) => item switch")
 	f.P("                {")
-	for _, item := range itemRecords(carrier.Extends) {
-		has, lacks := carried(carrier, item)
+	for _, h := range carrier.Holders() {
 		var unset, values []string
-		for _, field := range lacks {
+		for _, field := range h.Lacks {
 			unset = append(unset, "later."+wireProperty(field)+" is null")
 		}
-		for _, field := range has {
-			values = append(values, wireProperty(field.item)+" = later."+wireProperty(field.element))
+		for _, field := range h.Has {
+			values = append(values, wireProperty(field)+" = later."+wireProperty(element.Find(field.Name)))
 		}
 		guard, merged := "", "one"
 		if len(unset) > 0 {
@@ -87,7 +52,7 @@ func (f *file) mergeCarrier(carrier *descriptor.Field, present string) {
 		if len(values) > 0 {
 			merged = fmt.Sprintf("one with { %s }", strings.Join(values, ", "))
 		}
-		f.P("                    %s one%s => %s,", typeName(item), guard, merged)
+		f.P("                    %s one%s => %s,", typeName(h.Record), guard, merged)
 	}
 	f.P("                    _ => null,")
 	f.P("                });")

@@ -11,58 +11,24 @@ import (
 // The later fields of a list's items travel in a carrier. An encoder writes it from the items. The view of the list keeps
 // the carrier's bytes, and merges an element into its item while it yields that item.
 
-// carriersOf returns one carrier for each capability that the later fields of a struct or union need.
-func (g printer) carriersOf(item *descriptor.Record) (all []*descriptor.Field) {
-	for _, f := range g.listFields() {
-		known := slices.ContainsFunc(all, func(other *descriptor.Field) bool { return other.Needs == f.Needs })
-		if f.Extends != nil && f.Extends.Elem.Record == item && !known {
-			all = append(all, f)
-		}
-	}
-	return all
-}
-
-// holder is an item that is a struct, or one form of an item that is a union.
-type holder struct {
-	union  *descriptor.Record // nil for a struct
-	form   *descriptor.Form
-	fields []*descriptor.Field // its later fields in one carrier
-}
-
-// holders returns what has later fields in a carrier.
-func holders(carrier *descriptor.Field) (all []holder) {
-	item := carrier.Extends.Elem.Record
-	add := func(h holder, r *descriptor.Record) {
-		h.fields = slices.DeleteFunc(slices.Clone(r.Later), func(f *descriptor.Field) bool { return f.Needs != carrier.Needs })
-		if len(h.fields) > 0 {
-			all = append(all, h)
-		}
-	}
-	add(holder{}, item)
-	for _, form := range item.Forms {
-		add(holder{union: item, form: form}, form.Record)
-	}
-	return all
-}
-
 // at returns the expression of a holder in an item.
-func (g printer) at(h holder, item *jen.Statement) *jen.Statement {
-	if h.form == nil {
+func (g printer) at(h descriptor.Holder, item *jen.Statement) *jen.Statement {
+	if h.Form == nil {
 		return item.Clone()
 	}
-	return item.Clone().Dot(g.formName(h.form))
+	return item.Clone().Dot(g.formName(h.Form))
 }
 
 // eachHolder writes statements for the holder that an item is.
-func (g printer) eachHolder(b *jen.Group, carrier *descriptor.Field, item *jen.Statement, body func(*jen.Group, holder)) {
-	all := holders(carrier)
-	if all[0].form == nil {
+func (g printer) eachHolder(b *jen.Group, carrier *descriptor.Field, item *jen.Statement, body func(*jen.Group, descriptor.Holder)) {
+	all := carrier.Extended()
+	if all[0].Form == nil {
 		body(b, all[0])
 		return
 	}
 	b.Switch(item.Clone().Dot("Kind")).BlockFunc(func(s *jen.Group) {
 		for _, h := range all {
-			s.Case(jen.Id(g.formKind(h.union, h.form))).BlockFunc(func(b *jen.Group) { body(b, h) })
+			s.Case(jen.Id(g.formKind(carrier.Extends.Elem.Record, h.Form))).BlockFunc(func(b *jen.Group) { body(b, h) })
 		}
 	})
 }
@@ -139,11 +105,11 @@ func (g printer) carrierFunctions(carrier *descriptor.Field) {
 // without allocating.
 func (g printer) carry(carrier *descriptor.Field) {
 	element, items := carrier.Elem.Record, jen.Id("items").Add(g.goType(carrier.Extends, false))
-	eachItem := func(first jen.Code, perHolder func(*jen.Group, holder), last jen.Code) jen.Code {
+	eachItem := func(first jen.Code, perHolder func(*jen.Group, descriptor.Holder), last jen.Code) jen.Code {
 		item := jen.Id("items").Index(jen.Id("i"))
 		return jen.For(jen.Id("i").Op(":=").Range().Id("items")).BlockFunc(func(b *jen.Group) {
 			b.Add(first)
-			g.eachHolder(b, carrier, item, func(b *jen.Group, h holder) {
+			g.eachHolder(b, carrier, item, func(b *jen.Group, h descriptor.Holder) {
 				b.Id("from").Op(":=").Op("&").Add(g.at(h, item))
 				perHolder(b, h)
 			})
@@ -153,20 +119,20 @@ func (g printer) carry(carrier *descriptor.Field) {
 	name := "count" + g.typeName(element)
 	g.f.Add(doc(name + " returns the number of items that have any of the carrier's fields."))
 	g.f.Func().Id(name).Params(items).Params(jen.Id("count").Int()).Block(
-		eachItem(jen.Var().Id("carried").Bool(), func(b *jen.Group, h holder) {
-			b.Id("carried").Op("=").Add(g.anySet(jen.Id("from"), h.fields))
+		eachItem(jen.Var().Id("carried").Bool(), func(b *jen.Group, h descriptor.Holder) {
+			b.Id("carried").Op("=").Add(g.anySet(jen.Id("from"), h.Has))
 		}, jen.If(jen.Id("carried")).Block(jen.Id("count").Op("++"))),
 		jen.Return(jen.Id("count")),
 	)
 	g.f.Line()
 	g.listWriter(carrier.Elem, []jen.Code{items, jen.Id("count").Int()}, jen.Id("count"), eachItem(
 		jen.Id("element").Op(":=").Id(g.typeName(element)).Values(jen.Id("Index").Op(":").Uint32().Call(jen.Id("i"))),
-		func(b *jen.Group, h holder) {
-			for _, f := range h.fields {
+		func(b *jen.Group, h descriptor.Holder) {
+			for _, f := range h.Has {
 				g.copyLater(b, jen.Id("element"), element.Find(f.Name), jen.Id("from"), f)
 			}
 		},
-		jen.If(g.anySet(jen.Id("element"), element.Fields[1:])).Block(
+		jen.If(g.anySet(jen.Id("element"), carrier.Carried())).Block(
 			jen.Id("w").Dot("ListItem").Call(jen.Id("shape")),
 			jen.Id("element").Dot("write").Call(limitsArg(element, jen.Id("w"))...),
 		),
@@ -179,23 +145,20 @@ func (g printer) merge(carrier *descriptor.Field) {
 	g.f.Add(doc(name + " reads an element of a checked carrier into v, and reports whether v has all the fields that it sets."))
 	g.f.Func().Params(self("v", g.typeName(item)+"View")).Id(name).Params(jen.Id("r").Op("*").Qual(codecPath, "Reader")).Bool().BlockFunc(func(b *jen.Group) {
 		g.readElement(b, carrier.Elem, jen.Id("r"), jen.Op("&").Id("defaultLimits"), nil, nil)
-		lacksNone := func(own []*descriptor.Field) jen.Code {
-			others := slices.DeleteFunc(slices.Clone(element.Fields[1:]), func(f *descriptor.Field) bool {
-				return slices.ContainsFunc(own, func(o *descriptor.Field) bool { return o.Name == f.Name })
-			})
+		lacksNone := func(others []*descriptor.Field) jen.Code {
 			if len(others) == 0 {
 				return jen.True()
 			}
 			return jen.Op("!").Parens(g.anySet(jen.Id("item"), others))
 		}
-		g.eachHolder(b, carrier, jen.Id("v"), func(b *jen.Group, h holder) {
-			for _, f := range h.fields {
+		g.eachHolder(b, carrier, jen.Id("v"), func(b *jen.Group, h descriptor.Holder) {
+			for _, f := range h.Has {
 				g.copyLater(b, g.at(h, jen.Id("v")), f, jen.Id("item"), element.Find(f.Name))
 			}
-			b.Return(lacksNone(h.fields))
+			b.Return(lacksNone(h.Lacks))
 		})
 		if item.Part == descriptor.UnionPart {
-			b.Return(lacksNone(nil))
+			b.Return(lacksNone(carrier.Carried()))
 		}
 	})
 	g.f.Line()
@@ -286,8 +249,8 @@ func (g printer) unset(f *descriptor.Field) jen.Code {
 	}
 	list := jen.Id("m").Dot(g.fieldName(f.Extends))
 	return jen.For(jen.Id("i").Op(":=").Range().Add(list)).BlockFunc(func(b *jen.Group) {
-		for _, h := range holders(f) {
-			for _, later := range h.fields {
+		for _, h := range f.Extended() {
+			for _, later := range h.Has {
 				b.Add(g.at(h, list.Clone().Index(jen.Id("i")))).Dot("Has" + g.fieldName(later)).Op("=").False()
 			}
 		}

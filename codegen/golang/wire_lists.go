@@ -56,7 +56,11 @@ func (g printer) listFields() []*descriptor.Field {
 // listType writes the view of a list: how it is read, walked and copied.
 func (g printer) listType(elem *descriptor.Field) {
 	name := g.listName(elem)
-	typ, carriers := g.goType(elem, true), g.carriersOf(elem.Record)
+	typ := g.goType(elem, true)
+	var carriers []*descriptor.Field
+	if elem.Record != nil {
+		carriers = elem.Record.Carriers()
+	}
 	g.f.Add(doc(name + " is a list inside a received value. It was checked when it was read."))
 	g.f.Type().Id(name).StructFunc(func(s *jen.Group) {
 		s.Id("list").Qual(codecPath, "List")
