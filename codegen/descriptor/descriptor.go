@@ -73,6 +73,13 @@ type Operation struct {
 	others []*Method
 }
 
+// HasOneReply reports whether exactly one reply of a known layout completes the request: the
+// operation has a reply, is not deferred, and shares its number with no twin.
+func (op *Operation) HasOneReply() bool {
+	twin := slices.ContainsFunc(op.Domain.Operations, func(o *Operation) bool { return o.Twin && o.Number == op.Number })
+	return op.Reply != nil && op.Deferred == nil && !twin
+}
+
 // Part is the role of a record.
 type Part uint8
 

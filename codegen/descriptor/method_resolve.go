@@ -100,9 +100,8 @@ func (op *Operation) resolveLongPoll() error {
 
 // checkExchange rejects an operation whose method has to be hand-written.
 func (op *Operation) checkExchange() error {
-	twin := slices.ContainsFunc(op.Domain.Operations, func(o *Operation) bool { return o.Twin && o.Number == op.Number })
 	switch {
-	case op.Reply == nil || op.Deferred != nil || twin:
+	case !op.HasOneReply():
 		return Errorf(op.Where("method"), "a generated method sends one request and ends with its reply")
 	case op.Domain.Number == 0:
 		return Errorf(op.Where("method"), "the domain %s has no client that could hold the method", op.Domain.Name)

@@ -31,10 +31,9 @@ func plainFiles(p *descriptor.Protocol) ([]output.File, error) {
 // isPlain reports whether an operation has exactly one reply, which holds no secret, and neither makes nor ends a
 // registration.
 func isPlain(op *descriptor.Operation) bool {
-	twin := slices.ContainsFunc(op.Domain.Operations, func(o *descriptor.Operation) bool { return o.Twin && o.Number == op.Number })
 	feed := op.Domain.Feed()
 	registration := op.Registers != "" || feed != nil && feed.Unsubscribe == op || op.Access != nil && op.Access.Level == "serve"
-	return op.Reply != nil && op.Deferred == nil && !twin && !registration &&
+	return op.HasOneReply() && !registration &&
 		!slices.ContainsFunc(op.Reply.Fields, func(f *descriptor.Field) bool { return f.Role == "secret" })
 }
 
