@@ -126,6 +126,13 @@ func (m *Method) Attaches() bool {
 	return slices.ContainsFunc(m.Request.Fields, (*Field).NamesFiles) && m.Request.Find("body") != nil
 }
 
+// SendsMessages reports whether the method sends queue messages. The SDKs pass its request through
+// hand-written code for idempotency keys, trace context and large batches. That code knows the
+// fields of these two requests, so no specification can give another operation this property.
+func (m *Method) SendsMessages() bool {
+	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
+}
+
 // Inputs returns the arguments, then the options.
 func (m *Method) Inputs() []*Value { return slices.Concat(m.Arguments, m.Options) }
 

@@ -118,7 +118,7 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 		arguments += ", wait=" + f.waitSeconds(m.Wait)
 	}
 	switch {
-	case m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch"):
+	case m.SendsMessages():
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
 	case m.WaitsForWriter && m.Stores && m.Wait != nil && !m.Attaches():
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.writing", "ask_writing"), arguments)

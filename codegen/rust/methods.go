@@ -108,7 +108,7 @@ func (f *file) method(m *descriptor.Method) {
 	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", function(m.SDKName), parameters, resultType(m))
 	f.request(m)
 	ask := "crate::core::method::ask(&self.0, " + f.operationName(m) + ", &request?, " + ownNeeds(m) + ").await"
-	if sendsMessages(m) {
+	if m.SendsMessages() { // its request must implement the hand-written trait Carrier
 		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?, " + ownNeeds(m) + ").await"
 	}
 	if writesKey(m) {
@@ -137,12 +137,6 @@ func ownNeeds(m *descriptor.Method) string {
 		return "0"
 	}
 	return "super::session::capability::" + constant(m.Method.Needs)
-}
-
-// sendsMessages reports whether a method sends queue messages, whose headers carry the trace context. Its request must
-// implement the hand-written trait Carrier.
-func sendsMessages(m *descriptor.Method) bool {
-	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
 }
 
 // writesKey reports whether a method writes a key, so that it is retried as kv.set is (K-31).

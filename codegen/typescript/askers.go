@@ -33,11 +33,6 @@ func checkBodies(m *descriptor.Method) error {
 	return nil
 }
 
-// sendsMessages reports whether a method sends queue messages, whose keys, trace context and batches need more than ask.
-func sendsMessages(m *descriptor.Method) bool {
-	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
-}
-
 // asker returns the function that carries out a method, and its arguments after the signal. The list of files never
 // shows: that function fills or reads it.
 func (f *file) asker(m *descriptor.Method) (function string, arguments []string) {
@@ -45,7 +40,7 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 		arguments = append(arguments, "options.attachment")
 	}
 	switch body := bodyOf(m.Request); {
-	case sendsMessages(m):
+	case m.SendsMessages():
 		return f.use("../durable/sending.js", "askSending"), arguments
 	case body != nil:
 		parameter := ""

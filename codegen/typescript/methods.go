@@ -109,7 +109,7 @@ func (f *file) method(m *descriptor.Method) {
 	asker, more := f.asker(m)
 	arguments := append([]string{"this.#engine", operation, subject, "$request", "options.signal"}, more...)
 	ask := "await " + asker + "(" + strings.Join(arguments, ", ") + ")"
-	if m.Stores && !sendsMessages(m) {
+	if m.Stores && !m.SendsMessages() {
 		ask = f.use("../durable/levels.js", "stored") + "(this.#engine, " + ask + ")"
 	}
 	switch {
