@@ -263,6 +263,9 @@ func (r *Record) Values() []*Field {
 	return slices.DeleteFunc(all, func(f *Field) bool { return f.Const != nil || f.Extends != nil })
 }
 
+// Value returns the one of Values that has a name, or nil.
+func (r *Record) Value(name string) *Field { return named(r.Values(), name) }
+
 // All yields every record of every domain.
 func (p *Protocol) All() iter.Seq[*Record] {
 	return func(yield func(*Record) bool) {

@@ -40,6 +40,9 @@ func New(spec *model.Spec) (*Protocol, error) {
 	if err := p.resolveMethods(); err != nil {
 		return nil, err
 	}
+	if err := p.checkCommitSend(); err != nil {
+		return nil, err
+	}
 	for _, d := range spec.SDK.Defaults {
 		if err := p.setting(d); err != nil {
 			return nil, err

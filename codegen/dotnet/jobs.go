@@ -2,7 +2,6 @@ package dotnet
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -20,34 +19,18 @@ func (f *file) jobs() error {
 	f.summary("    ", "Returns the bytes of the strings, byte arrays and lists that an entry holds.")
 	f.P("    public static int Bytes(Wire.%s v) =>", typeName(entry))
 	f.P("        %s;", heldBytes(entry, "v"))
-	if send := f.commitSend(); send != nil {
-		fields, err := copiedFields(entry, send, "v")
-		if err != nil {
-			return err
-		}
+	if _, send := f.CommitSend(); send != nil {
 		f.P("")
 		f.summary("    ", "Returns the part of a commit that sends an entry.")
 		f.P("    public static Wire.%s Part(string route, Wire.%s v) => new()", typeName(send), typeName(entry))
 		f.P("    {")
 		f.P("        Route = route,")
-		for _, field := range fields {
+		for _, field := range copiedFields(entry, send, "v") {
 			f.P("        %s,", field)
 		}
 		f.P("    };")
 	}
 	f.P("}")
-	return nil
-}
-
-// commitSend returns the variant send of a commit's part, or nil.
-func (f *file) commitSend() *descriptor.Record {
-	if part := f.Part("commit", "part"); part != nil {
-		for _, form := range part.Forms {
-			if form.Name == "send" {
-				return form.Record
-			}
-		}
-	}
 	return nil
 }
 
@@ -87,46 +70,36 @@ func fieldBytes(field *descriptor.Field, x string) string {
 }
 
 // copiedFields returns the initializers that give a record the values of x, a wire record of another domain.
-func copiedFields(from, to *descriptor.Record, x string) (initializers []string, err error) {
-	targets := to.Values()
+func copiedFields(from, to *descriptor.Record, x string) (initializers []string) {
 	for _, field := range from.Values() {
-		i := slices.IndexFunc(targets, func(target *descriptor.Field) bool { return target.Name == field.Name })
-		if i < 0 || targets[i].Type != field.Type || targets[i].Optional() != field.Optional() {
-			return nil, descriptor.Errorf(field.Pos, "%s needs the field %s too, with the same type", to.Path, field.Name)
-		}
+		target := to.Value(field.Name)
 		value := x + "." + wireProperty(field)
 		present := value
 		if field.Optional() {
 			present = strings.ReplaceAll(x, ".", "_") + variable(field)
 		}
-		converted, err := copied(field, targets[i], present)
+		converted := copied(field, target, present)
 		switch {
-		case err != nil:
-			return nil, err
 		case converted == present:
 		case field.Optional():
 			value = fmt.Sprintf("%s is { } %s ? %s : null", value, present, converted)
 		default:
 			value = converted
 		}
-		initializers = append(initializers, wireProperty(targets[i])+" = "+value)
+		initializers = append(initializers, wireProperty(target)+" = "+value)
 	}
-	return initializers, nil
+	return initializers
 }
 
 // copied converts the value x of a field to the type of another, since each domain has its own structs and enumerations.
-func copied(from, to *descriptor.Field, x string) (string, error) {
+func copied(from, to *descriptor.Field, x string) string {
 	switch {
 	case typeOf(from) == typeOf(to):
-		return x, nil
-	case from.Enum != nil && to.Enum != nil:
-		return "(Wire." + typeOf(to) + ")" + x, nil
+		return x
+	case from.Kind == descriptor.Enumeration:
+		return "(Wire." + typeOf(to) + ")" + x
 	case from.Kind == descriptor.List:
-		each, err := copied(from.Elem, to.Elem, "item")
-		return fmt.Sprintf("%s.Select(item => %s).ToArray()", x, each), err
-	case from.Kind == descriptor.Structure && to.Kind == descriptor.Structure:
-		fields, err := copiedFields(from.Record, to.Record, x)
-		return fmt.Sprintf("new Wire.%s { %s }", typeOf(to), strings.Join(fields, ", ")), err
+		return fmt.Sprintf("%s.Select(item => %s).ToArray()", x, copied(from.Elem, to.Elem, "item"))
 	}
-	return "", descriptor.Errorf(to.Pos, "%s needs the type that it has in %s", to.Name, from.Owner.Path)
+	return fmt.Sprintf("new Wire.%s { %s }", typeOf(to), strings.Join(copiedFields(from.Record, to.Record, x), ", "))
 }

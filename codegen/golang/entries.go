@@ -45,8 +45,10 @@ func entryFiles(p *descriptor.Protocol) ([]output.File, error) {
 
 	g.P("\n// CloneEntry returns a copy of an entry that shares no memory with it.")
 	g.P("func CloneEntry(e *%s) %[1]s {\nreturn %s\n}", typ, g.copyRecord(entry, entry, "e"))
-	if err := g.sendPart(entry); err != nil {
-		return nil, err
+	if _, send := p.CommitSend(); send != nil {
+		g.P("\n// SendPart returns a copy of an entry as the part of a commit, without its route.")
+		g.P("func SendPart(e *wire.%s) wire.%s {", g.typeName(entry), g.typeName(send))
+		g.P("return %s\n}", g.copyRecord(entry, send, "e"))
 	}
 	file, err := g.render("entries.go")
 	return []output.File{file}, err
@@ -54,36 +56,6 @@ func entryFiles(p *descriptor.Protocol) ([]output.File, error) {
 
 // Bytes of a carrier's index, and at most of a count or length.
 const indexBytes, countBytes = 4, 4
-
-// sendPart writes the conversion of an entry to the part of a commit that sends it.
-func (g *lines) sendPart(entry *descriptor.Record) error {
-	part := g.Part("commit", "part")
-	if part == nil {
-		return nil
-	}
-	for _, form := range part.Forms {
-		if form.Name != "send" {
-			continue
-		}
-		for _, f := range entry.Values() {
-			if same := valueNamed(form.Record, f.Name); same == nil || same.Kind != f.Kind || hasFlag(same) != hasFlag(f) {
-				return descriptor.Errorf(f.Pos, "%s: a commit's send needs the same field; add it to the set job_options", f.Name)
-			}
-		}
-		g.P("\n// SendPart returns a copy of an entry as the part of a commit, without its route.")
-		g.P("func SendPart(e *wire.%s) wire.%s {", g.typeName(entry), g.typeName(form.Record))
-		g.P("return %s\n}", g.copyRecord(entry, form.Record, "e"))
-	}
-	return nil
-}
-
-func valueNamed(r *descriptor.Record, name string) *descriptor.Field {
-	values := r.Values()
-	if i := slices.IndexFunc(values, func(f *descriptor.Field) bool { return f.Name == name }); i >= 0 {
-		return values[i]
-	}
-	return nil
-}
 
 // addSizes writes the statements that add the fields of the struct x to size, as if all were present.
 func (g *lines) addSizes(fields []*descriptor.Field, x string, framing bool) {
@@ -138,10 +110,7 @@ func hasContent(f *descriptor.Field) bool {
 func (g *lines) copyRecord(from, to *descriptor.Record, x string) string {
 	text := g.use(wirePath, g.typeName(to)) + "{\n"
 	for _, f := range from.Values() {
-		same := valueNamed(to, f.Name)
-		if same == nil {
-			continue
-		}
+		same := to.Value(f.Name)
 		text += fmt.Sprintf("%s: %s,\n", g.fieldName(same), g.copyValue(f, same, x+"."+g.fieldName(f)))
 		if hasFlag(f) {
 			text += fmt.Sprintf("Has%s: %s.Has%s,\n", g.fieldName(same), x, g.fieldName(f))

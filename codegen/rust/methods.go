@@ -18,7 +18,8 @@ func (f *file) methods() error {
 		f.method(m)
 		f.P("}")
 	}
-	return f.sendPart()
+	f.sendPart()
+	return nil
 }
 
 // options writes a builder with private fields, so that a further option breaks no caller.
