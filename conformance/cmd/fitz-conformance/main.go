@@ -12,7 +12,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -25,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/shell"
 	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/version"
 )
@@ -383,7 +383,7 @@ func (r *runCommand) replay() string {
 	}
 	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}, {"bodies", r.Bodies}} {
 		if flag.value != "" {
-			line += " --" + flag.name + " '" + strings.ReplaceAll(flag.value, "'", `'\''`) + "'"
+			line += " --" + flag.name + " " + shell.Quote(flag.value)
 		}
 	}
 	if r.Subject == string(scenario.Broker) {
