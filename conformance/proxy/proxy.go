@@ -26,6 +26,9 @@ const (
 
 // Target returns the address (host:port) of the broker that serves a transport, TCP or WebSocket, at the moment. It is asked for every connection,
 // so that a broker may come back elsewhere.
+//
+// The proxy holds its lock meanwhile, so that Cut ends every connection that got an earlier address.
+// A Target must therefore not wait for anything that calls the proxy.
 type Target func(transport string) string
 
 // Options are the options of a proxy. The zero value is useful.
