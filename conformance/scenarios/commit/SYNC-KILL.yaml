@@ -25,36 +25,21 @@ steps:
   - peer: p3
   - {do: queue.reserve, on: p3, args: {selector: $Q, reservation: 60, batch: 9}, ok: {messages: [{body: a}, {body: b}, {body: c}, {body: d}]}}
   # The broker may happen to store a buffered change before it is killed, so one round can miss a broker that answers too early.
-  - {do: kv.write, on: p3, args: {route: $K, verb: put, key: a, value: v1, sync: false, wait: 0}}
-  - {do: commit.sync, on: p3, args: {level: stored}}
-  - restart_broker: b1
-  - peer: p4
-  - {do: kv.read, on: p4, args: {route: $K, key: a}, ok: {row: {value: v1}}}
-  - {do: queue.enqueue, on: p4, args: {route: "queue://$REALM/a/q1", body: c}}
-  - {do: queue.enqueue, on: p4, args: {route: "queue://$REALM/a/q1", body: d, key: k, buffered: true}}
-  - {do: queue.enqueue, on: p4, args: {route: "queue://$REALM/a/q1", body: d, key: k}}
-  - restart_broker: b1
-  - peer: p5
-  - {do: queue.reserve, on: p5, args: {selector: "queue://$REALM/a/q1", reservation: 60, batch: 9}, ok: {messages: [{body: c}, {body: d}]}}
-  - {do: kv.write, on: p5, args: {route: $K, verb: put, key: a, value: v2, sync: false, wait: 0}}
-  - {do: commit.sync, on: p5, args: {level: stored}}
-  - restart_broker: b1
-  - peer: p6
-  - {do: kv.read, on: p6, args: {route: $K, key: a}, ok: {row: {value: v2}}}
-  - {do: queue.enqueue, on: p6, args: {route: "queue://$REALM/a/q2", body: c}}
-  - {do: queue.enqueue, on: p6, args: {route: "queue://$REALM/a/q2", body: d, key: k, buffered: true}}
-  - {do: queue.enqueue, on: p6, args: {route: "queue://$REALM/a/q2", body: d, key: k}}
-  - restart_broker: b1
-  - peer: p7
-  - {do: queue.reserve, on: p7, args: {selector: "queue://$REALM/a/q2", reservation: 60, batch: 9}, ok: {messages: [{body: c}, {body: d}]}}
-  - {do: kv.write, on: p7, args: {route: $K, verb: put, key: a, value: v3, sync: false, wait: 0}}
-  - {do: commit.sync, on: p7, args: {level: stored}}
-  - restart_broker: b1
-  - peer: p8
-  - {do: kv.read, on: p8, args: {route: $K, key: a}, ok: {row: {value: v3}}}
-  - {do: queue.enqueue, on: p8, args: {route: "queue://$REALM/a/q3", body: c}}
-  - {do: queue.enqueue, on: p8, args: {route: "queue://$REALM/a/q3", body: d, key: k, buffered: true}}
-  - {do: queue.enqueue, on: p8, args: {route: "queue://$REALM/a/q3", body: d, key: k}}
-  - restart_broker: b1
-  - peer: p9
-  - {do: queue.reserve, on: p9, args: {selector: "queue://$REALM/a/q3", reservation: 60, batch: 9}, ok: {messages: [{body: c}, {body: d}]}}
+  - each:
+      in: # the peers before, between and after a round's two kills
+        - {n: 1, before: p3, between: p4, after: p5}
+        - {n: 2, before: p5, between: p6, after: p7}
+        - {n: 3, before: p7, between: p8, after: p9}
+      var: round
+      steps:
+        - {do: kv.write, on: $round.before, args: {route: $K, verb: put, key: a, value: "v${round.n}", sync: false, wait: 0}}
+        - {do: commit.sync, on: $round.before, args: {level: stored}}
+        - restart_broker: b1
+        - peer: $round.between
+        - {do: kv.read, on: $round.between, args: {route: $K, key: a}, ok: {row: {value: "v${round.n}"}}}
+        - {do: queue.enqueue, on: $round.between, args: {route: "$Q${round.n}", body: c}}
+        - {do: queue.enqueue, on: $round.between, args: {route: "$Q${round.n}", body: d, key: k, buffered: true}}
+        - {do: queue.enqueue, on: $round.between, args: {route: "$Q${round.n}", body: d, key: k}}
+        - restart_broker: b1
+        - peer: $round.after
+        - {do: queue.reserve, on: $round.after, args: {selector: "$Q${round.n}", reservation: 60, batch: 9}, ok: {messages: [{body: c}, {body: d}]}}
