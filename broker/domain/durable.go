@@ -108,6 +108,9 @@ type Shared struct {
 	common Feed
 }
 
+// Initialized is a family that needs its Base to set itself up. Init precedes any other use of it.
+type Initialized interface{ Init() }
+
 // NewDurable returns a domain without families. newFamily leaves the Base of a family empty.
 func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable[F] {
 	number := cmp.Or(t.Notify, t.Request).DomainNumber()
@@ -125,6 +128,9 @@ func NewDurable[F DurableFamily](env Env, t Traits, newFamily func() F) *Durable
 		New: func(number uint32, b *Mailbox[F]) F {
 			f := newFamily()
 			f.base().init(d.Shared, number, b)
+			if x, ok := any(f).(Initialized); ok {
+				x.Init()
+			}
 			return f
 		},
 		Serve: func(b *Mailbox[F]) {
