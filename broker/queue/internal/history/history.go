@@ -1,0 +1,168 @@
+// Package history has the records of one family's finished jobs: it reads them, and deletes those
+// that have expired, exceed queue_records_max or belong to a purged queue. It knows nothing of
+// the backlog.
+//
+// Records stay in the store. Memory has only an [Index] with two numbers for each queue, which a
+// follower's mirror keeps too. One sweep at a time reads a slice of the records that must go and
+// deletes them, so the counts stay exact.
+//
+// The family lock protects the Index and the [Sweeper]. A [Reader] needs no lock, and a sweep reads
+// without it.
+package history
+
+import (
+	"context"
+	"math"
+	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Index counts the stored records.
+type Index struct {
+	count, bytes int64
+	earliestMs   uint64                   // none expires before
+	byPath       map[string]*queueRecords // which can outlast their queue
+}
+
+type queueRecords struct {
+	count    int64
+	lowestID uint64 // none has a lower one
+}
+
+// NewIndex returns an index without records.
+func NewIndex() *Index { return &Index{earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}} }
+
+// Len returns the number of records.
+func (x *Index) Len() int64 { return x.count }
+
+// Bytes returns what the index counts for queue_index_bytes_max.
+func (x *Index) Bytes() int64 { return x.bytes }
+
+func charge(path string) int64 { return bounds.QueueMessageOverhead + int64(len(path)) }
+
+// Count returns how many records a queue has.
+func (x *Index) Count(path string) uint64 {
+	if own := x.byPath[path]; own != nil {
+		return uint64(own.count)
+	}
+	return 0
+}
+
+// Add counts a record.
+func (x *Index) Add(path string, id, expiryMs uint64) {
+	if x.byPath[path] == nil {
+		x.byPath[path] = &queueRecords{lowestID: id}
+		x.bytes += charge(path)
+	}
+	own := x.byPath[path]
+	own.count, own.lowestID = own.count+1, min(own.lowestID, id)
+	x.count, x.earliestMs = x.count+1, min(x.earliestMs, expiryMs)
+}
+
+// Drop undoes Add.
+func (x *Index) Drop(path string) {
+	own := x.byPath[path]
+	if own == nil { // its expiry row is missing, which the check of the data reports
+		return
+	}
+	x.count--
+	own.count--
+	if own.count == 0 {
+		delete(x.byPath, path)
+		x.bytes -= charge(path)
+	}
+}
+
+// largest returns the queue with the most records. There must be a record.
+func (x *Index) largest() (path string, most *queueRecords) {
+	for name, own := range x.byPath {
+		if most == nil || own.count > most.count || own.count == most.count && name < path {
+			path, most = name, own
+		}
+	}
+	return path, most
+}
+
+// Reader reads a family's records from the store.
+type Reader struct{ Family *domain.Base }
+
+// reachedMs returns the Unix time up to which records have expired.
+func (x Reader) reachedMs() uint64 {
+	return uint64(clock.Reached(x.Family.Clock, x.Family.Clock.Wall()).UnixMilli())
+}
+
+// Get returns the record of a finished job. Its state is unknown if there is none.
+func (x Reader) Get(path string, id uint64) (wire.QueueJobRecord, error) {
+	key := store.QueueRecords.At(x.Family.Number, path, id)
+	value, found, err := x.Family.Store.Get(key)
+	if found {
+		if r, ok := rows.DecodeRecord(store.Split(key), value); !ok {
+			err = x.Family.Store.Corrupt(key)
+		} else if r.ExpiryMs > x.reachedMs() {
+			return x.WithLastError(r)
+		}
+	}
+	return wire.QueueJobRecord{ID: id}, err
+}
+
+// WithLastError completes a record. The reason is empty if it was deleted meanwhile.
+func (x Reader) WithLastError(r *rows.Record) (wire.QueueJobRecord, error) {
+	whole := r.QueueJobRecord
+	whole.LastError = r.Cause.String()
+	if r.ReasonBytes == 0 {
+		return whole, nil
+	}
+	key := rows.ReasonKey(x.Family.Number, r.ID)
+	reason, _, err := x.Family.Store.Get(key)
+	if len(reason) > bounds.QueueReasonBytesMax || !utf8.Valid(reason) {
+		return whole, x.Family.Store.Corrupt(key)
+	}
+	whole.LastError = string(reason)
+	return whole, err
+}
+
+// listPage is how many records List reads at once, so that a slow caller holds no iterator of the
+// store.
+const listPage = 64
+
+// List yields the records of a queue with an id below before, by falling id.
+func (x Reader) List(ctx context.Context, path string, before uint64, yield func(wire.QueueJobRecord) bool) error {
+	for ctx.Err() == nil {
+		var page []*rows.Record
+		err := x.scan(path, 0, store.QueueRecords.At(x.Family.Number, path, before), true, func(r *rows.Record, _ int) bool {
+			page = append(page, r)
+			return len(page) < listPage
+		})
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, r := range page {
+			whole, err := x.WithLastError(r)
+			if err != nil || r.ExpiryMs > x.reachedMs() && !yield(whole) {
+				return err
+			}
+			before = r.ID
+		}
+	}
+	return ctx.Err()
+}
+
+// scan yields a queue's records between an id and a key, with the sizes of their rows.
+func (x Reader) scan(path string, from uint64, end []byte, reverse bool, yield func(*rows.Record, int) bool) (err error) {
+	for key, value := range x.Family.Store.Scan(store.QueueRecords.At(x.Family.Number, path, from), end, reverse, &err) {
+		r, ok := rows.DecodeRecord(store.Split(key), value)
+		if !ok {
+			return x.Family.Store.Corrupt(key)
+		}
+		if !yield(r, len(value)) {
+			break
+		}
+	}
+	return err
+}

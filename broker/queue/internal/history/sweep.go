@@ -1,0 +1,210 @@
+package history
+
+import (
+	"math"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/timer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+)
+
+const (
+	// sweepHorizon is the longest time between two looks at the wall clock, which may step. It is
+	// also the time after which a sweep that could not read is repeated, and the least between two
+	// warnings.
+	sweepHorizon = time.Minute
+	sweepRetry   = time.Second // while the store takes no writes
+)
+
+// Sweeper deletes records. It is a timer.Task.
+type Sweeper struct {
+	timer.Deadline
+	family   *domain.Base
+	index    *Index
+	wheel    *timer.Wheel
+	metrics  *metrics.Queue
+	running  bool
+	purges   []*purge
+	warnedAt clock.Instant // of evictions; 0 for never
+}
+
+// purge is a queue whose records from an id on are still to be deleted.
+type purge struct {
+	path        string
+	from, count uint64
+	done        func(count uint64, err error)
+}
+
+// NewSweeper returns a sweeper that is idle until Schedule, Note or Purge.
+func NewSweeper(family *domain.Base, index *Index, wheel *timer.Wheel, m *metrics.Queue) *Sweeper {
+	return &Sweeper{family: family, index: index, wheel: wheel, metrics: m}
+}
+
+// Note counts a queue's record whose batch can be read, if it is a stored one.
+func (s *Sweeper) Note(path string, r *rows.Record) {
+	if r.ExpiryMs == 0 {
+		return
+	}
+	earlier := r.ExpiryMs < s.index.earliestMs
+	s.index.Add(path, r.ID, r.ExpiryMs)
+	if earlier || !s.Links().Filed() || s.index.count == s.family.Limits.QueueRecordsMax+1 {
+		s.Schedule()
+	}
+}
+
+// Purge deletes the records of a queue. Once that is durable, it calls done with their number and
+// the lock.
+func (s *Sweeper) Purge(path string, done func(count uint64, err error)) {
+	if s.index.Count(path) == 0 {
+		done(0, nil)
+		return
+	}
+	s.purges = append(s.purges, &purge{path: path, done: done})
+	s.Schedule()
+}
+
+// Schedule sets the timer of the next sweep, if one is needed.
+func (s *Sweeper) Schedule() {
+	now := Reader{s.family}.reachedMs()
+	switch {
+	case s.running:
+	case len(s.purges) > 0, s.index.count > s.family.Limits.QueueRecordsMax:
+		s.sweepAfter(0)
+	case s.index.count > 0:
+		s.sweepAfter(domain.Ms(int64(min(max(s.index.earliestMs, now)-now, uint64(sweepHorizon.Milliseconds())))))
+	}
+}
+
+func (s *Sweeper) sweepAfter(wait time.Duration) {
+	var at clock.Instant
+	if wait > 0 {
+		at = s.family.Clock.Now().Add(wait)
+	}
+	s.wheel.Set(s, at)
+}
+
+// Expire starts a sweep.
+func (s *Sweeper) Expire() {
+	from, until := s.index.earliestMs, Reader{s.family}.reachedMs()
+	switch excess := s.index.count - s.family.Limits.QueueRecordsMax; {
+	case len(s.purges) == 0 && excess <= 0 && from > until:
+		s.Schedule()
+	case s.family.Store.Refusal(store.Removing) != "":
+		s.sweepAfter(sweepRetry)
+	case len(s.purges) > 0:
+		s.purgeSlice(s.purges[0])
+	case from <= until:
+		s.running, s.index.earliestMs = true, math.MaxUint64
+		s.family.Then(func() { s.sweepExpired(from, until) })
+	default:
+		s.evict(excess)
+	}
+}
+
+// sweepExpired deletes a slice of the records that expire between two times.
+func (s *Sweeper) sweepExpired(from, until uint64) {
+	var due []rows.Expiry
+	var err error
+	f, next := s.family, uint64(math.MaxUint64)
+	low, high := store.QueueRecordExpiries.At(f.Number, "", from), store.QueueRecordExpiries.End(f.Number, "")
+	for key, value := range f.Store.Scan(low, high, false, &err) {
+		e, ok := rows.DecodeExpiry(store.Split(key), value)
+		if !ok {
+			continue // the check of the data reports it
+		}
+		if len(due) == bounds.StorageSliceMax || e.AtMs > until {
+			next = e.AtMs
+			break
+		}
+		due = append(due, e)
+	}
+	if err != nil {
+		next = from
+	}
+	s.erase(due, store.Buffered, func() {
+		s.index.earliestMs = min(s.index.earliestMs, next)
+		s.proceed(err == nil)
+	})
+}
+
+// proceed follows a sweep. One that could not read is not repeated at once.
+func (s *Sweeper) proceed(succeeded bool) {
+	if succeeded || len(s.purges) > 0 {
+		s.Schedule()
+	} else {
+		s.sweepAfter(sweepHorizon)
+	}
+}
+
+// evict deletes the oldest records of the queue with the most, so that one queue cannot take the
+// results of another.
+func (s *Sweeper) evict(excess int64) {
+	path, own := s.index.largest()
+	from, most := own.lowestID, int(min(excess, bounds.StorageSliceMax))
+	own.lowestID = math.MaxUint64 // so that records which arrive meanwhile can lower it
+	s.sweepQueue(path, from, most, store.Buffered, func(count int, next uint64, err error) {
+		own.lowestID = min(own.lowestID, next)
+		s.reportEvicted(count)
+		s.proceed(err == nil && count > 0)
+	})
+}
+
+// purgeSlice deletes the next slice of a purged queue's records.
+func (s *Sweeper) purgeSlice(p *purge) {
+	s.sweepQueue(p.path, p.from, bounds.StorageSliceMax, 0, func(count int, next uint64, err error) {
+		p.from, p.count = next, p.count+uint64(count)
+		if count < bounds.StorageSliceMax {
+			s.purges = s.purges[1:]
+			p.done(p.count, err)
+		}
+		s.Schedule()
+	})
+}
+
+// sweepQueue starts to delete a number of a queue's records from an id on. done runs with the lock.
+func (s *Sweeper) sweepQueue(
+	path string, from uint64, most int, within time.Duration, done func(count int, next uint64, err error),
+) {
+	s.running = true
+	s.family.Then(func() {
+		var due []rows.Expiry
+		end := store.QueueRecords.End(s.family.Number, path)
+		err := Reader{s.family}.scan(path, from, end, false, func(r *rows.Record, size int) bool {
+			due, from = append(due, r.Expiry(s.family.Number, path, size)), r.ID+1
+			return len(due) < most
+		})
+		s.erase(due, within, func() { done(len(due), from, err) })
+	})
+}
+
+// erase ends a sweep. It is called without the lock, and done runs with it.
+func (s *Sweeper) erase(due []rows.Expiry, within time.Duration, done func()) {
+	var batch store.Batch
+	for _, e := range due {
+		e.Erase(&batch)
+	}
+	s.family.Submit(batch, within, func() {
+		for _, e := range due {
+			s.index.Drop(e.Path)
+		}
+		s.running = false
+		done()
+	})
+}
+
+// reportEvicted counts records that were deleted before their time, and warns of that now and then.
+func (s *Sweeper) reportEvicted(n int) {
+	s.metrics.RecordsEvictedTotal.Add(float64(n))
+	if f, now := s.family, s.family.Clock.Now(); n > 0 && (s.warnedAt == 0 || now.Sub(s.warnedAt) >= sweepHorizon) {
+		s.warnedAt = max(now, 1)
+		f.Then(func() {
+			f.Log.Warn("records of finished jobs are deleted early", "family", f.Number,
+				"reason", "queue_records_max is reached", "remedy", "shorten keep_finished, or raise the limit")
+		})
+	}
+}
