@@ -1,0 +1,223 @@
+package backlog
+
+import (
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+)
+
+// insert puts a job into the queue as Storing.
+func (q *Queue) insert(j *Job) {
+	j.Queue, j.state = q, Storing
+	q.jobs.Load(j.ID, j)
+	q.stats.Jobs[Storing]++
+	q.stats.Bytes += j.Charge()
+	q.backlog.totals.Jobs[Storing]++
+	q.backlog.totals.Bytes += IndexCharge(j.Details)
+	q.takeUniqueKey(j) // which a loaded dead letter or stub releases at once
+}
+
+// Add takes room for a new job with the highest id, which is hidden until Publish.
+func (q *Queue) Add(j *Job) {
+	q.insert(j)
+	if !j.Chained() {
+		return
+	}
+	t, x := q.ownChains(), j.Extras() // it displaces no other job
+	chainOf(t.unique, x.Unique).place(j, Storing, j.Details)
+	if j.DelayMs == 0 {
+		chainOf(t.groups, x.Group).place(j, Storing, j.Details)
+	}
+}
+
+// Publish makes the jobs from an id up to last visible, whose batch is durable. count of them were
+// stored.
+func (q *Queue) Publish(firstID uint64, last *Job, count uint64) {
+	b := q.backlog
+	now := b.Env.Clock.Now()
+	q.stats.Sent += count
+	for id := firstID; id <= last.ID; id++ {
+		j := last
+		if id < j.ID {
+			j, _ = q.jobs.Get(id)
+		}
+		switch {
+		case j == nil || j.state != Storing: // it was a duplicate, or is already replaced
+		case j.At > now:
+			b.Move(j, Delayed)
+		default:
+			for earlier := b.overdueBefore(j); earlier != nil; earlier = b.overdueBefore(j) {
+				b.makeReady(earlier, earlier.Details)
+			}
+			b.makeReady(j, j.Details)
+		}
+	}
+}
+
+// Move changes the state of a job whose details and deadline stay.
+func (b *Backlog) Move(j *Job, to State) { b.move(j, to, j.Details) }
+
+// Return makes a job that was not completed ready, delayed until an instant, or dead.
+func (b *Backlog) Return(j *Job, to State, d *rows.Details, until clock.Instant) {
+	if d.Attempts > j.Attempts {
+		j.Queue.stats.Failures++
+		if j.Queue.stats.Failures == failingAfter {
+			b.totals.Failing++
+		}
+	}
+	if to == Ready {
+		b.makeReady(j, d)
+		return
+	}
+	j.At = until
+	b.move(j, to, d)
+}
+
+// makeReady makes a job ready, unless one of its chains blocks it.
+func (b *Backlog) makeReady(j *Job, d *rows.Details) {
+	b.move(j, Ready, d)
+	if j.state == Ready {
+		j.Queue.markReadied()
+	}
+}
+
+// move changes the state and details of a job, and every index that follows from them. Its deadline
+// and holder are set before.
+func (b *Backlog) move(j *Job, to State, d *rows.Details) {
+	if j.Chained() {
+		b.moveInChains(j, to, d)
+	} else {
+		b.changeState(j, to, d)
+	}
+}
+
+// changeState is move without the job's chains.
+func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
+	q, wasHeld := j.Queue, j.state.Held()
+	b.wheel.Remove(j)
+	switch j.state {
+	case Ready:
+		q.deleteReady(j)
+	case Dead:
+		q.dead.Delete(j.ID)
+		q.stats.DeadBytes -= j.Charge()
+	case Reserved, Stub:
+		b.detach(j)
+		j.setKept(j.kept && to == Stub)
+		delete(b.progress, j)
+	}
+	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)
+		q.stats.Bytes -= j.Charge()
+		q.stats.Removed++
+		b.totals.Bytes -= IndexCharge(j.Details)
+	}
+	q.stats.Jobs[j.state]--
+	b.totals.Jobs[j.state]--
+	q.stats.Jobs[to]++
+	b.totals.Jobs[to]++
+	b.totals.Moves++
+	q.trackAttempted(j, to, d)
+	j.state, j.Details = to, d
+	switch to {
+	case Ready, Blocked:
+		if to == Ready {
+			q.addReady(j)
+		}
+		if j.LifetimeMs > 0 {
+			j.At = j.Expiry
+			b.wheel.Add(j)
+		}
+	case Dead:
+		q.dead.Set(j.ID, j)
+		q.stats.DeadBytes += j.Charge()
+		b.timeDeadLetter(j)
+		delete(b.unconfirmed, j)
+	case Delayed:
+		if j.LifetimeMs > 0 {
+			j.At = min(j.At, j.Expiry)
+		}
+		b.wheel.Add(j)
+	case Reserved, Stub:
+		b.wheel.Add(j)
+		b.attach(j)
+	case Gone:
+		q.jobs.Delete(j.ID)
+		delete(b.unconfirmed, j)
+		q.Touch()
+	}
+	if q.gate != nil && wasHeld != to.Held() {
+		q.gate.update()
+	}
+	if q.roomWatch != nil {
+		q.checkRoom()
+	}
+}
+
+// last returns details that put a job behind all that are ready now.
+func (b *Backlog) last(before *rows.Details) *rows.Details {
+	d, x := *before, *before.Extras()
+	d.Position, x.Turn = b.Env.HighestID(), b.turns
+	d.SetExtras(x)
+	return &d
+}
+
+// Requeued returns details that put a job behind all that are ready when a delay ends.
+func (b *Backlog) Requeued(before *rows.Details, delay time.Duration) *rows.Details {
+	d, c := b.last(before), b.Env.Clock
+	d.ReadyMs, d.HoldMs = rows.DueMs(clock.Latest(c, c.Wall()), delay), delay.Milliseconds()
+	return d
+}
+
+// EndDelay makes a delayed job ready, or first one that it must not overtake. Its timer then fires
+// again.
+func (b *Backlog) EndDelay(j *Job) {
+	if earlier := b.overdueBefore(j); earlier != nil {
+		b.wheel.Add(j)
+		j = earlier
+	}
+	b.MakeDue(j)
+}
+
+// MakeDue is EndDelay without regard to other jobs. A requeued job goes last.
+func (b *Backlog) MakeDue(j *Job) {
+	d := j.Details
+	if d.Position != 0 {
+		d = b.last(d)
+	}
+	b.makeReady(j, d)
+}
+
+// StartRevival adds the requeueing of a dead letter to a batch, and reports false if another job has
+// its unique key. Until Revive it is what it was (ST-04).
+func (j *Job) StartRevival(batch *store.Batch) bool {
+	if len(j.Queue.Owners(j.Extras().Unique)) > 0 {
+		return false
+	}
+	j.Queue.takeUniqueKey(j)
+	j.reviving = true
+	j.Save(batch, Ready, j.revived())
+	return true
+}
+
+// Revive follows the batch of StartRevival.
+func (b *Backlog) Revive(j *Job) {
+	j.reviving = false
+	if j.state == Dead { // unless a late success or a replace has overtaken the operator
+		b.makeReady(j, j.revived())
+	}
+}
+
+// revived returns the details of a requeued dead letter: at its original position, without
+// attempts, losses and lifetime.
+func (j *Job) revived() *rows.Details {
+	next := rows.Details{
+		DelayMs: j.DelayMs, MaxAttempts: j.MaxAttempts, Priority: j.Priority, HeaderBytes: j.HeaderBytes,
+		ReasonBytes: j.ReasonBytes, Cause: j.Cause, LargeBody: j.LargeBody, Attached: j.Attached,
+	}
+	x := *j.Extras()
+	x.DeadMs, x.Turn = 0, 0
+	next.SetExtras(x)
+	return rows.Share(next)
+}
