@@ -3144,9 +3144,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      request, original := f.Hold(s, call), v.receipt
+      f.domain.metrics.DuplicatesTotal.Inc()
     put: |-
-      request, original := f.Hold(s, call), v.receipt; if fault("queue.duplicate-early") { within = store.Buffered }
+      f.domain.metrics.DuplicatesTotal.Inc(); if fault("queue.duplicate-early") { within = store.Buffered }
 
 - id: attachment.create-unauthorized
   side: broker
@@ -3302,11 +3302,11 @@
   what: keeps the file of a removed message
   killed_by: [FILES-OWNERS]
   edits:
-  - file: broker/queue/rows.go
+  - file: broker/queue/internal/rows/job.go
     find: |-
-      if m.payload() != domain.Inline {
+      if j.Payload() != domain.Inline {
     put: |-
-      if m.payload() != domain.Inline && !fault("files.reference-stays") {
+      if j.Payload() != domain.Inline && !fault("files.reference-stays") {
 
 - id: files.large-body-empty
   side: broker
@@ -3398,11 +3398,11 @@
   what: accepts any token for a reservation
   killed_by: [QUEUE-EXPIRY]
   edits:
-  - file: broker/queue/message.go
+  - file: broker/queue/keep.go
     find: |-
-      m.token != token
+      j.Token() != token
     put: |-
-      m.token != token && !fault("queue.any-token")
+      j.Token() != token && !fault("queue.any-token")
 
 - id: queue.any-session
   side: broker
@@ -3410,11 +3410,11 @@
   what: lets a session extend and complete the reservation of another
   killed_by: [QUEUE-EXPIRY]
   edits:
-  - file: broker/queue/message.go
+  - file: broker/queue/keep.go
     find: |-
-      m.session != s.Number()
+      j == nil || j.Holder() != s.Number()
     put: |-
-      m.session != s.Number() && !fault("queue.any-session")
+      j == nil || j.Holder() != s.Number() && !fault("queue.any-session")
 
 - id: queue.extend-ignored
   side: broker
@@ -3422,11 +3422,11 @@
   what: answers EXTEND and keeps the old expiry
   killed_by: [QUEUE-EXPIRY]
   edits:
-  - file: broker/queue/domain.go
+  - file: broker/queue/keep.go
     find: |-
-      m.at = now.Add(seconds(req.Reservation))
+      f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
     put: |-
-      if !fault("queue.extend-ignored") { m.at = now.Add(seconds(req.Reservation)) }
+      if !fault("queue.extend-ignored") { f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation))) }
 
 - id: queue.newest-first
   side: broker
@@ -3434,12 +3434,12 @@
   what: reserves the newest ready message
   killed_by: [QUEUE-ORDER]
   edits:
-  - file: broker/queue/ready.go
+  - file: broker/queue/internal/backlog/lanes.go
     find: |-
-      _, first, _ := r.inPlace.Min()
+      _, first, _ := l.inPlace.Min()
     put: |-
-      _, first, _ := r.inPlace.Min()
-      if fault("queue.newest-first") { _, first, _ = r.inPlace.Max() }
+      _, first, _ := l.inPlace.Min()
+      if fault("queue.newest-first") { _, first, _ = l.inPlace.Max() }
 
 - id: queue.delay-lost
   side: broker
@@ -3449,10 +3449,10 @@
   edits:
   - file: broker/queue/load.go
     find: |-
-      now, wall := d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())
+      clock.Reached(d.Clock, d.Clock.Wall())}
     put: |-
-      now, wall := d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())
-      if fault("queue.delay-lost") { wall = wall.AddDate(1, 0, 0) }
+      clock.Reached(d.Clock, d.Clock.Wall())}
+      if fault("queue.delay-lost") { l.wall = l.wall.AddDate(1, 0, 0) }
 
 - id: queue.ids-again
   side: broker
@@ -3462,9 +3462,9 @@
   edits:
   - file: broker/queue/load.go
     find: |-
-      d.lastID = d.idLimit
+      d.ids.last = d.ids.limit
     put: |-
-      if !fault("queue.ids-again") { d.lastID = d.idLimit }
+      if !fault("queue.ids-again") { d.ids.last = d.ids.limit }
 
 - id: queue.overtakes
   side: broker
@@ -3472,11 +3472,11 @@
   what: examines an unlabelled RESERVE while an earlier one is parked
   killed_by: [QUEUE-UNLABELLED]
   edits:
-  - file: broker/queue/reserve.go
+  - file: broker/queue/internal/matching/worker.go
     find: |-
-      unlabelled(r) && blocked
+      uncorrelated(r) && blocked
     put: |-
-      unlabelled(r) && blocked && !fault("queue.overtakes")
+      uncorrelated(r) && blocked && !fault("queue.overtakes")
 
 - id: queue.header-without-name
   side: broker
@@ -3496,11 +3496,11 @@
   what: delivers a message after its expiry
   killed_by: [QUEUE-OPTIONS]
   edits:
-  - file: broker/queue/send.go
+  - file: broker/queue/job.go
     find: |-
-      d.expiry = now.Add(domain.Ms(d.lifetimeMs))
+      d.Expiry = now.Add(domain.Ms(d.LifetimeMs))
     put: |-
-      d.expiry = now.Add(domain.Ms(d.lifetimeMs)); if fault("queue.expires-late") { d.expiry = d.expiry.Add(time.Hour) }
+      d.Expiry = now.Add(domain.Ms(d.LifetimeMs)); if fault("queue.expires-late") { d.Expiry = d.Expiry.Add(time.Hour) }
 
 - id: queue.key-skips-sequences
   side: broker
@@ -3508,11 +3508,11 @@
   what: accepts a sequence after a gap
   killed_by: [QUEUE-KEYS]
   edits:
-  - file: broker/queue/keys.go
+  - file: broker/queue/internal/dedup/dedup.go
     find: |-
-      use.sequence > next
+      use.Sequence > next
     put: |-
-      use.sequence > next && !fault("queue.key-skips-sequences")
+      use.Sequence > next && !fault("queue.key-skips-sequences")
 
 - id: queue.key-lifetime-not-stored
   side: broker
@@ -3520,11 +3520,11 @@
   what: keeps a key only for queue_key_ms after a restart
   killed_by: [QUEUE-KEY-LIFETIME]
   edits:
-  - file: broker/queue/keys.go
+  - file: broker/queue/load.go
     find: |-
-      used, lifetimeSecs := readStamp(stamp)
+      row, ok := rows.DecodeIdempotency(k, value)
     put: |-
-      used, lifetimeSecs := readStamp(stamp); if fault("queue.key-lifetime-not-stored") { lifetimeSecs = 0 }
+      row, ok := rows.DecodeIdempotency(k, value); if fault("queue.key-lifetime-not-stored") { row.LifetimeSecs = 0 }
 
 - id: queue.key-limits-untrue
   side: broker
@@ -3532,7 +3532,7 @@
   what: reports a longer key lifetime than it accepts
   killed_by: [QUEUE-KEY-LIFETIME]
   edits:
-  - file: broker/queue/lifetime.go
+  - file: broker/queue/send.go
     find: |-
       reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax)
     put: |-
@@ -3546,9 +3546,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      g := f.growthBy(r, jobs, true, &plan)
+      g := p.add(f, r, jobs, true)
     put: |-
-      g := f.growthBy(r, jobs, true, &plan); if fault("queue.batch-counts-as-one") { g.depth = 1 }
+      g := p.add(f, r, jobs, true); if fault("queue.batch-counts-as-one") { g.depth = 1 }
 
 - id: queue.wait-untold
   side: broker
@@ -3568,11 +3568,11 @@
   what: lets a session keep another session's reservation
   killed_by: [QUEUE-KEEP]
   edits:
-  - file: broker/queue/keep.go
+  - file: broker/queue/internal/backlog/reservation.go
     find: |-
-      (m.kept || m.session == s.Number() ||
+      (j.kept || j.holder == holder ||
     put: |-
-      (m.kept || m.session == s.Number() || fault("queue.keeps-for-any-session") ||
+      (j.kept || j.holder == holder || fault("queue.keeps-for-any-session") ||
 
 - id: queue.kept-ends-with-session
   side: broker
@@ -3580,11 +3580,11 @@
   what: ends a kept reservation with its session
   killed_by: [QUEUE-KEEP]
   edits:
-  - file: broker/queue/losses.go
+  - file: broker/queue/attempts.go
     find: |-
-      if !m.kept &&
+      if j.Kept() ||
     put: |-
-      if (!m.kept || fault("queue.kept-ends-with-session")) &&
+      if j.Kept() && !fault("queue.kept-ends-with-session") ||
 
 - id: queue.retry-without-backoff
   side: broker
@@ -3592,11 +3592,11 @@
   what: redelivers at once after a retry without a delay
   killed_by: [QUEUE-SETTLE]
   edits:
-  - file: broker/queue/settle.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      case x.HasDelay:
+      case e.HasDelay:
     put: |-
-      case x.HasDelay || fault("queue.retry-without-backoff"):
+      case e.HasDelay || fault("queue.retry-without-backoff"):
 
 - id: queue.completes-another-message
   side: broker
@@ -3606,9 +3606,9 @@
   edits:
   - file: broker/queue/settle.go
     find: |-
-      x.SentAt == uint64(m.sentMs(m.dueMs))
+      x.SentAt == uint64(j.SentMs())
     put: |-
-      (x.SentAt == uint64(m.sentMs(m.dueMs)) || fault("queue.completes-another-message"))
+      (x.SentAt == uint64(j.SentMs()) || fault("queue.completes-another-message"))
 
 - id: queue.loss-blames-all
   side: broker
@@ -3616,11 +3616,11 @@
   what: uses an attempt of every message that a lost session held
   killed_by: [QUEUE-LOSSES]
   edits:
-  - file: broker/queue/losses.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      b == alone
+      case alone ||
     put: |-
-      b == alone || fault("queue.loss-blames-all")
+      case alone || fault("queue.loss-blames-all") ||
 
 - id: queue.suspects-together
   side: broker
@@ -3630,9 +3630,9 @@
   edits:
   - file: broker/queue/reserve.go
     find: |-
-      r.client.suspects > 0
+      r.Worker.Held.HasSuspect()
     put: |-
-      r.client.suspects > 0 && !fault("queue.suspects-together")
+      r.Worker.Held.HasSuspect() && !fault("queue.suspects-together")
 
 - id: queue.peek-ends-early
   side: broker
@@ -3652,11 +3652,11 @@
   what: removes a dead letter like a waiting message
   killed_by: [QUEUE-PEEK]
   edits:
-  - file: broker/queue/domain.go
+  - file: broker/queue/remove.go
     find: |-
-      case m.state.waits()
+      case j.State().Waits()
     put: |-
-      case m.state.waits() || m.state == dead && fault("queue.removes-dead-letter")
+      case j.State().Waits() || j.State() == backlog.Dead && fault("queue.removes-dead-letter")
 
 - id: queue.unconfirmed-counted-twice
   side: broker
@@ -3664,11 +3664,11 @@
   what: counts a resent unconfirmed retry again
   killed_by: [QUEUE-UNCONFIRMED]
   edits:
-  - file: broker/queue/unconfirmed.go
+  - file: broker/queue/internal/backlog/reservation.go
     find: |-
-      slices.Contains(u.tokens, x.Token)
+      slices.Contains(u.tokens, token)
     put: |-
-      slices.Contains(u.tokens, x.Token) && !fault("queue.unconfirmed-counted-twice")
+      slices.Contains(u.tokens, token) && !fault("queue.unconfirmed-counted-twice")
 
 - id: queue.unconfirmed-forever
   side: broker
@@ -3676,11 +3676,11 @@
   what: redelivers a message after any number of unconfirmed retries
   killed_by: [QUEUE-UNCONFIRMED]
   edits:
-  - file: broker/queue/unconfirmed.go
+  - file: broker/queue/internal/backlog/reservation.go
     find: |-
-      >= f.Limits.QueueUnconfirmedMax
+      >= b.Env.Limits.QueueUnconfirmedMax
     put: |-
-      >= f.Limits.QueueUnconfirmedMax && !fault("queue.unconfirmed-forever")
+      >= b.Env.Limits.QueueUnconfirmedMax && !fault("queue.unconfirmed-forever")
 
 - id: queue.long-keep-cut
   side: broker
@@ -3700,11 +3700,11 @@
   what: redelivers a message after a shared loss on its last attempt
   killed_by: [QUEUE-LAST-ATTEMPT]
   edits:
-  - file: broker/queue/losses.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      f.Limits.QueueLenientLosses == 0
+      !o.LenientLosses
     put: |-
-      f.Limits.QueueLenientLosses == 0 && !fault("queue.last-attempt-spared")
+      !o.LenientLosses && !fault("queue.last-attempt-spared")
 
 - id: queue.last-attempt-used-unstarted
   side: broker
@@ -3712,11 +3712,11 @@
   what: uses the last attempt of a message that was never kept
   killed_by: [QUEUE-LAST-KEEP]
   edits:
-  - file: broker/queue/losses.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      m.terms.has(keepsLast) && !m.kept:
+      j.Terms.Has(KeepsLast) && !j.Kept:
     put: |-
-      m.terms.has(keepsLast) && !m.kept && !fault("queue.last-attempt-used-unstarted"):
+      j.Terms.Has(KeepsLast) && !j.Kept && !fault("queue.last-attempt-used-unstarted"):
 
 - id: queue.last-attempt-unmarked
   side: broker
@@ -3726,9 +3726,9 @@
   edits:
   - file: broker/queue/reserve.go
     find: |-
-      f.onLastAttempt(m)
+      outcome.OnLastAttempt(j.Details, limit)
     put: |-
-      f.onLastAttempt(m) && (m.maxAttempts > 0 || !fault("queue.last-attempt-unmarked"))
+      outcome.OnLastAttempt(j.Details, limit) && (j.MaxAttempts > 0 || !fault("queue.last-attempt-unmarked"))
 
 - id: queue.exclusive-ends-with-session
   side: broker
@@ -3736,11 +3736,11 @@
   what: redelivers a job of a group when its session ends
   killed_by: [CONTROL-HELD]
   edits:
-  - file: broker/queue/losses.go
+  - file: broker/queue/attempts.go
     find: |-
-      !m.mayRunUnstored() {
+      j.MayRunUnstored() {
     put: |-
-      (!m.mayRunUnstored() || fault("queue.exclusive-ends-with-session")) {
+      j.MayRunUnstored() && !fault("queue.exclusive-ends-with-session") {
 
 - id: queue.few-parked
   side: broker
@@ -3748,11 +3748,11 @@
   what: lets only 64 requests of a session wait
   killed_by: [QUEUE-MANY]
   edits:
-  - file: broker/queue/reserve.go
+  - file: broker/queue/internal/matching/request.go
     find: |-
-      >= f.Limits.QueueParkedPerSessionMax
+      >= limits.QueueParkedPerSessionMax
     put: |-
-      >= f.Limits.QueueParkedPerSessionMax || len(r.client.parked) >= 64 && fault("queue.few-parked")
+      >= limits.QueueParkedPerSessionMax || len(w.parked) >= 64 && fault("queue.few-parked")
 
 - id: queue.upload-cut-short
   side: broker
@@ -3772,11 +3772,11 @@
   what: forgets a policy at a restart
   killed_by: [CONTROL-POLICY]
   edits:
-  - file: broker/queue/configure.go
+  - file: broker/queue/internal/rows/policy.go
     find: |-
-      batch.Set(key, p.encode())
+      batch.Set(key,
     put: |-
-      if !fault("queue.policy-not-stored") { batch.Set(key, p.encode()) }
+      if fault("queue.policy-not-stored") { return }; batch.Set(key,
 
 - id: queue.concurrency-exceeded
   side: broker
@@ -3784,11 +3784,11 @@
   what: runs one job more than the concurrency allows
   killed_by: [CONTROL-GATE]
   edits:
-  - file: broker/queue/gate.go
+  - file: broker/queue/internal/throttle/throttle.go
     find: |-
-      case p.Concurrency > 0 &&
+      case g.concurrency > 0 &&
     put: |-
-      case p.Concurrency > 0 && !(fault("queue.concurrency-exceeded") && q.counts[reserved] == uint64(p.Concurrency)) &&
+      case g.concurrency > 0 && !(fault("queue.concurrency-exceeded") && running == g.concurrency) &&
 
 - id: queue.bucket-full-at-start
   side: broker
@@ -3796,11 +3796,11 @@
   what: grants a burst at every start
   killed_by: [CONTROL-GATE]
   edits:
-  - file: broker/queue/policy.go
+  - file: broker/queue/load.go
     find: |-
-      f.emptyBucket(q)
+      q.EmptyBucket()
     put: |-
-      if !fault("queue.bucket-full-at-start") { f.emptyBucket(q) }
+      if !fault("queue.bucket-full-at-start") { q.EmptyBucket() }
 
 - id: queue.purge-keeps-records
   side: broker
@@ -3808,11 +3808,11 @@
   what: leaves the records of a purged queue
   killed_by: [CONTROL-PURGE]
   edits:
-  - file: broker/queue/sweep.go
+  - file: broker/queue/internal/history/sweep.go
     find: |-
-      if f.records.countOf(path) == 0 {
+      if s.index.Count(path) == 0 {
     put: |-
-      if f.records.countOf(path) == 0 || fault("queue.purge-keeps-records") {
+      if s.index.Count(path) == 0 || fault("queue.purge-keeps-records") {
 
 - id: queue.priority-reversed
   side: broker
@@ -3820,11 +3820,11 @@
   what: delivers the lowest priority first
   killed_by: [CONTROL-PRIORITY]
   edits:
-  - file: broker/queue/ready.go
+  - file: broker/queue/internal/backlog/lanes.go
     find: |-
-      return a.priority > b.priority
+      return a.Priority > b.Priority
     put: |-
-      return (a.priority > b.priority) != fault("queue.priority-reversed")
+      return (a.Priority > b.Priority) != fault("queue.priority-reversed")
 
 - id: queue.run-at-ignored
   side: broker
@@ -3832,11 +3832,11 @@
   what: makes a job with run_at ready at once
   killed_by: [CONTROL-TIMES]
   edits:
-  - file: broker/queue/send.go
+  - file: broker/queue/job.go
     find: |-
-      case job.runAtMs > due:
+      case j.runAtMs > due:
     put: |-
-      case job.runAtMs > due && !fault("queue.run-at-ignored"):
+      case j.runAtMs > due && !fault("queue.run-at-ignored"):
 
 - id: queue.retry-leaves-its-line
   side: broker
@@ -3844,11 +3844,11 @@
   what: lets the next job of a group overtake one that waits for its retry
   killed_by: [CONTROL-GROUPS]
   edits:
-  - file: broker/queue/lines.go
+  - file: broker/queue/internal/backlog/chains.go
     find: |-
-      to == delayed && d.position == 0:
+      to == Delayed && d.Position == 0: // it is not due yet
     put: |-
-      to == delayed && (d.position == 0 || fault("queue.retry-leaves-its-line")):
+      to == Delayed && (d.Position == 0 || fault("queue.retry-leaves-its-line")):
 
 - id: queue.cancel-leaves-no-stub
   side: broker
@@ -3856,7 +3856,7 @@
   what: starts the next job of a group while a cancelled one's handler runs
   killed_by: [CONTROL-FORCE]
   edits:
-  - file: broker/queue/removal.go
+  - file: broker/queue/remove.go
     find: |-
       if !leavesStub {
     put: |-
@@ -3868,11 +3868,11 @@
   what: retries a running job that has been replaced
   killed_by: [CONTROL-UNIQUE]
   edits:
-  - file: broker/queue/settle.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      m.hasSuccessor() {
+      j.HasSuccessor {
     put: |-
-      m.hasSuccessor() && !fault("queue.replaced-job-retried") {
+      j.HasSuccessor && !fault("queue.replaced-job-retried") {
 
 - id: queue.dead-letter-stays
   side: broker
@@ -3880,11 +3880,11 @@
   what: ignores keep_dead
   killed_by: [CONTROL-ATTEMPTS]
   edits:
-  - file: broker/queue/policy.go
+  - file: broker/queue/internal/backlog/policy.go
     find: |-
-      if p.KeepDead == 0 || m.erased
+      if p.KeepDead == 0 || j.erased
     put: |-
-      if fault("queue.dead-letter-stays") || p.KeepDead == 0 || m.erased
+      if fault("queue.dead-letter-stays") || p.KeepDead == 0 || j.erased
 
 - id: queue.own-keep-ignored
   side: broker
@@ -3892,11 +3892,11 @@
   what: keeps a record as the queue's policy says, although its job has a time of its own
   killed_by: [CONTROL-RECORDS]
   edits:
-  - file: broker/queue/policy.go
+  - file: broker/queue/internal/backlog/job.go
     find: |-
-      x.hasKeep {
+      x.HasKeep {
     put: |-
-      x.hasKeep && !fault("queue.own-keep-ignored") {
+      x.HasKeep && !fault("queue.own-keep-ignored") {
 
 - id: queue.result-lost
   side: broker
@@ -3904,7 +3904,7 @@
   what: completes a job without its result
   killed_by: [CONTROL-RECORDS]
   edits:
-  - file: broker/queue/record.go
+  - file: broker/queue/remove.go
     find: |-
       if !r.ResultDropped {
     put: |-
@@ -3916,11 +3916,11 @@
   what: lets a WAIT go on after its job has become a dead letter
   killed_by: [CONTROL-WAIT]
   edits:
-  - file: broker/queue/fate.go
+  - file: broker/queue/attempts.go
     find: |-
-      if f.awaited(m) {
+      if f.waiters.await(j) {
     put: |-
-      if f.awaited(m) && !fault("queue.wait-misses-death") {
+      if f.waiters.await(j) && !fault("queue.wait-misses-death") {
 
 - id: queue.progress-from-anyone
   side: broker
@@ -3928,11 +3928,11 @@
   what: accepts progress with the token of another reservation
   killed_by: [CONTROL-RECORDS]
   edits:
-  - file: broker/queue/follow.go
+  - file: broker/queue/keep.go
     find: |-
-      case !m.heldBy(s, req.Token, now):
+      !j.HeldBy(s.Number(), token, now)
     put: |-
-      case !m.heldBy(s, req.Token, now) && !fault("queue.progress-from-anyone"):
+      !j.HeldBy(s.Number(), token, now) && !(call.Type == wire.TypeQueueProgress && fault("queue.progress-from-anyone"))
 
 - id: commit.grows-when-full
   side: broker

@@ -2,6 +2,7 @@ package commit_test
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -273,7 +274,8 @@ func TestOperatorsSeeSizes(t *testing.T) {
 	_ = storetest.Queue(w).Messages(t.Context(), 1, routeOf(&route.Queue, jobs), "", 0, 9, func(x adminapi.QueueMessage) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
-	_ = storetest.Queue(w).DeadLetters(t.Context(), 1, queues, func(x adminapi.DeadLetter) bool {
+	none := func(uint64) bool { return false }
+	_ = storetest.Queue(w).DeadLettersWithBodies(t.Context(), 1, queues, none, func(x adminapi.DeadLetter, _ func(io.Writer) error) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
 	if shown != strings.Repeat("4 true true 10\n", 4) || w.Metric("fitz_queue_ready_with_files") != 0 {

@@ -4,136 +4,120 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"fmt"
 	"io"
+	"math"
 	"strconv"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-func (q *queue) describe(now time.Time) adminapi.Queue {
-	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
-	item.Sent, item.Removed, item.Failing = q.sent, q.removed, q.failing()
-	q.describeControl(&item)
-	for p := range domain.Payloads {
-		if l := q.lane(p); l != nil {
-			for m := range l.heads { // so that a starved priority shows
-				item.OldestSeconds = max(item.OldestSeconds, float64(now.UnixMilli()-m.lastDueMs())/1000)
+// This file shows jobs, dead letters and records to the admin interface.
+
+// shownStates are the states as operators see them. Messages in any other state are not listed.
+var shownStates = [backlog.States]string{
+	backlog.Ready:    adminapi.QueueMessageStateReady,
+	backlog.Delayed:  adminapi.QueueMessageStateDelayed,
+	backlog.Blocked:  adminapi.QueueMessageStateBlocked,
+	backlog.Dead:     adminapi.QueueMessageStateDead,
+	backlog.Reserved: adminapi.QueueMessageStateReserved,
+	backlog.Settling: adminapi.QueueMessageStateReserved,
+}
+
+// shown returns how many jobs are listed in a state, or for the empty string in any.
+func shown(q *backlog.Queue, state string) (n uint64) {
+	for s, name := range shownStates {
+		if name != "" && (state == "" || name == state) {
+			n += q.Count(backlog.State(s))
+		}
+	}
+	return n
+}
+
+// glimpse is a moment of a job, without what the store has of it.
+type glimpse struct {
+	snapshot
+	family *family
+	item   adminapi.QueueMessage
+}
+
+// Messages lists the jobs of a queue with an ID above after, with the first maxBytes of each body. An empty state lists all.
+func (d *Domain) Messages(
+	ctx context.Context, number uint32, r pattern.Route, state string, after uint64, maxBytes int, yield func(adminapi.QueueMessage) bool,
+) error {
+	complete := func(g glimpse) bool {
+		c, found, err := g.read(g.family, false)
+		g.item.Body, g.item.Headers, g.item.LastError = domain.Excerpt(c.body, maxBytes), c.adminHeaders(), c.reason
+		g.item.AttachmentSize = c.files.Attachment.Size
+		if err != nil {
+			g.item.Corrupt, g.item.LastError = true, rows.Unreadable.String()
+		}
+		return !found && err == nil || yield(g.item)
+	}
+	var listed uint64
+	return domain.Slices(ctx, d.Durable, number, complete, func(f *family) (slice []glimpse, more bool) {
+		q := f.jobs.Queue(r.Path())
+		if q == nil || after == math.MaxUint64 || shown(q, state) == 0 {
+			return nil, false
+		}
+		if state == adminapi.QueueMessageStateReserved && listed >= shown(q, state) { // they lead what may be a long backlog
+			return nil, false
+		}
+		table, seen := q.Jobs(), 0
+		if state == adminapi.QueueMessageStateDead {
+			table = q.DeadLetters()
+		}
+		table.Ascend(after+1, func(id uint64, j *backlog.Job) bool {
+			after = id
+			if name := shownStates[j.State()]; name != "" && (state == "" || name == state) {
+				slice = append(slice, glimpseOf(f, j))
 			}
-		}
-	}
-	return item
-}
-
-// Status is part of domain.Domain.
-func (d *Domain) Status(status *adminapi.Status) {
-	s := &status.Queue
-	for _, b := range d.All {
-		f := b.Family
-		s.Queues, s.Parked, s.Subscriptions = s.Queues+uint64(f.queues.Len()), s.Parked+f.parked, s.Subscriptions+uint64(f.Len())
-		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
-		s.Reserved, s.Dead = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead]
-		s.Blocked += f.counts[blocked]
-		s.Paused += uint64(f.paused)
-	}
-}
-
-// FamiliesWithDeadLetters returns the numbers of the families that have dead letters, in ascending order.
-func (d *Domain) FamiliesWithDeadLetters() (numbers []uint32) {
-	for number, b := range d.All {
-		if b.Family.counts[dead] > 0 {
-			numbers = append(numbers, number)
-		}
-	}
-	return numbers
-}
-
-// oldest returns the largest age of a first ready message in a queue that is not paused. Others get
-// the lock of a family between two slices of its queues.
-func (d *Domain) oldest() (age float64) {
-	now := d.Clock.Wall()
-	for _, b := range d.All {
-		for from, more := "", b.Family.counts[ready] > 0; more; {
-			from, more = domain.TableSlice(queuesOf(b.Family), from, func(q *queue) {
-				if !q.policy().Paused {
-					age = max(age, q.describe(now).OldestSeconds)
-				}
-			})
-			b.Unlock()
-			b.Lock()
-			b.Yield()
-		}
-	}
-	return age
-}
-
-// Sample is part of domain.Domain.
-func (d *Domain) Sample() {
-	var status adminapi.Status
-	d.Status(&status)
-	s := status.Queue
-	d.metrics.Queues.Set(float64(s.Queues))
-	d.metrics.Parked.Set(float64(s.Parked))
-	d.metrics.OldestSeconds.Set(d.oldest())
-	for state, n := range map[string]uint64{
-		"ready": s.Ready, "delayed": s.Delayed, "blocked": s.Blocked, "reserved": s.Reserved, "dead": s.Dead,
-	} {
-		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
-	}
-	var keys, kept, failing, largeBodies, attachments uint64
-	var paused, records int64
-	for _, b := range d.All {
-		paused += b.Family.paused
-		records += b.Family.records.count
-		keys += uint64(len(b.Family.keys))
-		kept += b.Family.kept
-		failing += b.Family.failing
-		largeBodies += b.Family.readyWith[domain.LargeBody]
-		attachments += b.Family.readyWith[domain.Attachment]
-	}
-	d.metrics.Paused.Set(float64(paused))
-	d.metrics.Records.Set(float64(records))
-	d.metrics.Keys.Set(float64(keys))
-	d.metrics.Failing.Set(float64(failing))
-	d.metrics.Kept.Set(float64(kept))
-	d.metrics.ReadyWithFiles.WithLabelValues(payloadLabels[domain.LargeBody]).Set(float64(largeBodies))
-	d.metrics.ReadyWithFiles.WithLabelValues(payloadLabels[domain.Attachment]).Set(float64(attachments))
-}
-
-// exportLabels creates the labelled counters at 0, so that a rate shows their first event.
-func (d *Domain) exportLabels() {
-	for _, label := range settlementLabels {
-		d.metrics.SettledTotal.WithLabelValues(label)
-	}
-	for _, label := range []string{deadOfAttempts, deadOfRejection, deadOfExpiry, deadOfCorruption, deadOfUnconfirmed} {
-		d.metrics.DeadLettersTotal.WithLabelValues(label)
-	}
-	d.metrics.UniqueTotal.WithLabelValues(uniqueDuplicate)
-	d.metrics.UniqueTotal.WithLabelValues(uniqueReplaced)
-}
-
-func queuesOf(f *family) domain.Ordered[*queue] { return f.queues }
-
-// Queues lists queues for the admin interface.
-func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.Queue) bool) error {
-	holders, from := d.holders(number), ""
-	return domain.Slices(ctx, d.Durable, number, yield, func(f *family) (items []adminapi.Queue, more bool) {
-		from, more = f.queueSlice(from, func(q *queue) int {
-			if !sel.Matches(q.route) {
-				return 0
-			}
-			item, receivers := q.describeWith(holders)
-			items = append(items, item)
-			return receivers
+			seen++
+			more = seen == bounds.StorageSliceMax
+			return !more
 		})
-		return items, more
+		listed += uint64(len(slice))
+		return slice, more
 	})
 }
 
+func glimpseOf(f *family, j *backlog.Job) glimpse {
+	item := adminapi.QueueMessage{
+		ID: strconv.FormatUint(j.ID, 10), State: shownStates[j.State()], Attempts: j.Attempts,
+		SentAt: domain.FormatMs(j.SentMs()), Size: j.BodySize(),
+		LargeBody: j.LargeBody > 0, HasAttachment: j.Attached,
+		Group: j.Extras().Group, Unique: j.Extras().Unique, Progress: j.Progress(),
+	}
+	if j.Priority != 0 {
+		item.Priority = strconv.Itoa(int(j.Priority))
+	}
+	if j.State() == backlog.Delayed {
+		item.ReadyAt = domain.FormatMs(j.LastDueMs())
+	}
+	if w := f.workers.Workers()[j.Holder()]; w != nil && item.State == adminapi.QueueMessageStateReserved {
+		item.Session = fmt.Sprintf("%016x", w.Session.Incarnation())
+	}
+	return glimpse{snapshot{j, j.Details}, f, item}
+}
+
+func (c content) adminHeaders() []adminapi.MessageHeader {
+	headers := make([]adminapi.MessageHeader, len(c.headers))
+	for i, h := range c.headers {
+		headers[i] = adminapi.MessageHeader{Name: h.Key, Value: h.Value}
+	}
+	return headers
+}
+
 // DeadLetters lists dead letters without their large bodies.
+//
+// Deprecated: Use DeadLettersWithBodies.
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
 	none := func(uint64) bool { return false }
 	return d.DeadLettersWithBodies(ctx, number, sel, none, func(item adminapi.DeadLetter, _ func(io.Writer) error) bool { return yield(item) })
@@ -147,16 +131,17 @@ func (d *Domain) DeadLettersWithBodies(
 	yield func(item adminapi.DeadLetter, largeBody func(io.Writer) error) bool,
 ) error {
 	var failed error
-	each := func(q *queue) bool {
-		for m, history := q.deadFrom(0); m != nil; m, history = q.deadFrom(m.id + 1) {
-			c, found, err := m.read(history, false)
-			item := deadLetter(m, history, c)
+	var f *family
+	each := func(q *backlog.Queue) bool {
+		for x := deadFrom(f, q, 0); x.job != nil; x = deadFrom(f, q, x.job.ID+1) {
+			c, found, err := x.read(f, false)
+			item := deadLetter(x, c)
 			if err != nil {
-				item.Corrupt, item.Reason = true, unreadable.String()
+				item.Corrupt, item.Reason = true, rows.Unreadable.String()
 			}
 			var largeBody func(io.Writer) error
-			if found && item.LargeBody && wanted(m.id) {
-				largeBody = func(w io.Writer) error { return q.family.Store.StreamFile(ctx, w, c.files.Body) }
+			if found && item.LargeBody && wanted(x.job.ID) {
+				largeBody = func(w io.Writer) error { return f.Store.StreamFile(ctx, w, c.files.Body) }
 				failed = largeBody(io.Discard) // once the body has begun, it is too late to mark it
 				if store.IsCorruption(failed) {
 					item.Corrupt, item.Headers, largeBody, failed = true, []adminapi.MessageHeader{}, nil, nil
@@ -169,28 +154,78 @@ func (d *Domain) DeadLettersWithBodies(
 		}
 		return true
 	}
-	err := domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *queue) (*queue, bool) {
-		return q, q.dead.Len() > 0 && sel.Matches(q.route)
+	queuesOf := func(listed *family) domain.Ordered[*backlog.Queue] {
+		f = listed
+		return f.jobs.Queues()
+	}
+	err := domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *backlog.Queue) (*backlog.Queue, bool) {
+		return q, q.DeadLetters().Len() > 0 && sel.Matches(q.Route)
 	})
 	return cmp.Or(failed, err)
 }
 
-// deadFrom takes a turn and returns the first dead letter from an id on, if there is one.
-func (q *queue) deadFrom(id uint64) (m *message, d *details) {
-	q.family.Do(func() {
-		if it := q.dead.Iter(); it.Seek(id) {
-			m = it.Value()
-			d = m.details
+// deadFrom takes the lock and returns the first dead letter from an id on, if there is one.
+func deadFrom(f *family, q *backlog.Queue, id uint64) (x snapshot) {
+	f.Do(func() {
+		if it := q.DeadLetters().Iter(); it.Seek(id) {
+			x = snapshot{it.Value(), it.Value().Details}
 		}
 	})
-	return m, d
+	return x
 }
 
-func deadLetter(m *message, d *details, c content) adminapi.DeadLetter {
+func deadLetter(x snapshot, c content) adminapi.DeadLetter {
+	j, d := x.job, x.details
 	return adminapi.DeadLetter{
-		Route: m.queue.route.Text(), ID: strconv.FormatUint(m.id, 10), Attempts: d.attempts, Reason: c.reason,
-		DueAt: domain.FormatMs(m.dueMs), SentAt: domain.FormatMs(d.sentMs(m.dueMs)), Body: base64.StdEncoding.EncodeToString(c.body),
-		Headers: c.adminHeaders(), Size: uint64(m.size) + uint64(d.largeBody),
-		LargeBody: d.largeBody > 0, HasAttachment: d.attached, AttachmentSize: c.files.Attachment.Size,
+		Route: j.Queue.Route.Text(), ID: strconv.FormatUint(j.ID, 10), Attempts: d.Attempts, Reason: c.reason,
+		DueAt: domain.FormatMs(j.DueMs), SentAt: domain.FormatMs(x.sentMs()), Body: base64.StdEncoding.EncodeToString(c.body),
+		Headers: c.adminHeaders(), Size: uint64(j.Size) + uint64(d.LargeBody),
+		LargeBody: d.LargeBody > 0, HasAttachment: d.Attached, AttachmentSize: c.files.Attachment.Size,
 	}
+}
+
+// Job is Get for the admin interface.
+func (d *Domain) Job(number uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
+	if err := d.Available(store.Reading); err != nil {
+		return adminapi.QueueJob{}, err
+	}
+	f, removed := d.Mailbox(number).Family, false
+	f.Do(func() {
+		j := f.jobs.Find(r, id)
+		removed = j != nil && j.Erased()
+	})
+	if removed {
+		if err := d.Store.Flush(); err != nil {
+			return adminapi.QueueJob{}, err
+		}
+	}
+	whole, err := lookUp(f, r, id, removed)
+	return adminJob(whole), err
+}
+
+// Finished lists the records of a queue with an ID below before, or all for 0, by falling ID.
+func (d *Domain) Finished(
+	ctx context.Context, number uint32, r pattern.Route, before uint64, yield func(adminapi.QueueJob) bool,
+) error {
+	if err := d.Available(store.Reading); err != nil {
+		return err
+	}
+	stored := d.Mailbox(number).Family.stored
+	return stored.List(ctx, r.Path(), cmp.Or(before, math.MaxUint64), func(r wire.QueueJobRecord) bool { return yield(adminJob(r)) })
+}
+
+func adminJob(r wire.QueueJobRecord) adminapi.QueueJob {
+	job := adminapi.QueueJob{
+		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
+		Unique:    r.Unique,
+		LastError: r.LastError, Progress: r.Progress, Result: base64.StdEncoding.EncodeToString(r.Result),
+		ResultDropped: r.ResultDropped,
+	}
+	if r.HasSentAt {
+		job.SentAt = domain.FormatMs(int64(r.SentAt))
+	}
+	if r.HasFinishedAt {
+		job.FinishedAt = domain.FormatMs(int64(r.FinishedAt))
+	}
+	return job
 }

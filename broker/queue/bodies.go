@@ -2,9 +2,12 @@ package queue
 
 import (
 	"bytes"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -14,7 +17,7 @@ import (
 // once, when at least a quarter of them are ready in that queue.
 const readAhead = 64
 
-// The consumers of a queue with at most shortQueue messages to hand out keep up, and will ask for a new body before it has left the cache.
+// The workers of a queue with at most shortQueue jobs to hand out keep up, and will ask for a new body before it has left the cache.
 const shortQueue = 64
 
 // cache has small bodies that were read ahead or have just come, each in the place of its id. It needs no lock and is never stale: a body
@@ -51,53 +54,64 @@ func (c *cache) forget(family uint32) {
 	}
 }
 
-// leadsBacklog reports whether it pays to read ahead from the first ready message of a queue.
-func (m *message) leadsBacklog() bool {
-	later, _, found := m.queue.ready.inPlace.GetAt(readAhead / 4)
-	return found && !m.moved() && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
+// snapshot is a job with the details that it had at one moment. Its methods run without the lock.
+// Where they report that nothing was found, the job was removed meanwhile: any other missing row is
+// corruption (ST-13).
+type snapshot struct {
+	job     *backlog.Job
+	details *rows.Details
 }
 
-// body reads the body without the lock, followed by the headers. False: the message was removed meanwhile. Any other body that is missing
-// is corruption (ST-13).
-func (m *message) body(ahead bool) (body []byte, found bool, err error) {
-	f := m.queue.family
-	if body, found = f.domain.bodies.get(f.Number, m.id); !found && ahead {
-		f.readFrom(m)
-		body, found = f.domain.bodies.get(f.Number, m.id)
+// name identifies the job in an error.
+func (x snapshot) name() string { return fmt.Sprintf("message %d", x.job.ID) }
+
+func (x snapshot) sentMs() int64 { return x.job.DueMs - x.details.DelayMs }
+
+// missing returns the error for a row that is not as announced, or nil if the job was removed. With
+// replaceable, a later failure may have replaced the row too.
+func (x snapshot) missing(f *family, key []byte, replaceable bool) error {
+	var explained bool
+	f.Do(func() {
+		explained = x.job.Erased() || replaceable && (x.job.State() == backlog.Settling || x.job.Details != x.details)
+	})
+	if explained {
+		return nil
+	}
+	return f.Store.Corrupt(key)
+}
+
+// body reads the body, followed by the headers.
+func (x snapshot) body(f *family, ahead bool) (body []byte, found bool, err error) {
+	id := x.job.ID
+	if body, found = f.domain.bodies.get(f.Number, id); !found && ahead {
+		readFrom(f, id)
+		body, found = f.domain.bodies.get(f.Number, id)
 	}
 	if !found {
-		body, found, err = f.Store.Get(m.bodyKey())
+		body, found, err = f.Store.Get(rows.BodyKey(f.Number, id))
 	}
-	if erased := false; !found && err == nil {
-		if f.Do(func() { erased = m.erased }); !erased {
-			err = f.Store.Corrupt(m.bodyKey())
-		}
+	if !found && err == nil {
+		err = x.missing(f, rows.BodyKey(f.Number, id), false)
 	}
-	if found && len(body) < int(m.size) {
-		return nil, false, f.Store.Corrupt(m.bodyKey())
+	if found && len(body) < int(x.job.Size) {
+		return nil, false, f.Store.Corrupt(rows.BodyKey(f.Number, id))
 	}
 	return body, found, err
 }
 
-// files reads the reference of a message without the lock, unless its details announce none. False: the message was removed
-// meanwhile.
-func (m *message) files(d *details) (files store.Files, found bool, err error) {
-	if d.payload() == domain.Inline {
+// files reads the reference to the job's files, unless its details announce none.
+func (x snapshot) files(f *family) (files store.Files, found bool, err error) {
+	if x.details.Payload() == domain.Inline {
 		return files, true, nil
 	}
-	f := m.queue.family
-	if files, err = f.Store.Files(m.bodyKey()); err != nil || d.matches(files) {
+	key := rows.BodyKey(f.Number, x.job.ID)
+	if files, err = f.Store.Files(key); err != nil || x.details.Announces(files) {
 		return files, err == nil, err
 	}
-	var erased bool
-	f.Do(func() { erased = m.erased })
-	if !erased {
-		err = f.Store.Corrupt(store.ReferenceKey(m.bodyKey()))
-	}
-	return store.Files{}, false, err
+	return store.Files{}, false, x.missing(f, store.ReferenceKey(key), false)
 }
 
-// content is what the store has of a message besides its row.
+// content is what the store has of a job besides its row.
 type content struct {
 	body    []byte
 	headers []wire.QueueHeader
@@ -105,44 +119,39 @@ type content struct {
 	files   store.Files
 }
 
-// read is body with the headers, and the reason of the given details. If a later failure has
-// replaced those meanwhile, the reason may be that failure's, or empty.
-func (m *message) read(d *details, ahead bool) (c content, found bool, err error) {
-	f := m.queue.family
-	value, found, err := m.body(ahead)
+// read reads all of that. If a later failure has replaced the details meanwhile, the reason may be
+// that failure's, or empty.
+func (x snapshot) read(f *family, ahead bool) (c content, found bool, err error) {
+	value, found, err := x.body(f, ahead)
 	if !found {
 		return c, false, err
 	}
-	body, headers, ok := splitBody(value, m.size, d.headerBytes)
+	body, headers, ok := rows.SplitBody(value, x.job.Size, x.details.HeaderBytes)
 	if !ok {
-		return c, false, f.Store.Corrupt(m.bodyKey())
+		return c, false, f.Store.Corrupt(rows.BodyKey(f.Number, x.job.ID))
 	}
-	files, found, err := m.files(d)
+	files, found, err := x.files(f)
 	if !found {
 		return c, false, err
 	}
-	c = content{body, headers, d.cause.String(), files}
-	if d.reasonBytes == 0 {
-		return c, true, nil
+	if x.details.ReasonBytes == 0 {
+		return content{body, headers, x.details.Cause.String(), files}, true, nil
 	}
-	reason, stored, err := f.Store.Get(m.reasonKey())
+	key := rows.ReasonKey(f.Number, x.job.ID)
+	reason, stored, err := f.Store.Get(key)
+	if err == nil && !stored {
+		err = x.missing(f, key, true)
+	}
 	if err != nil {
-		return content{}, false, err
+		return c, false, err
 	}
-	if replaced := false; !stored {
-		f.Do(func() { replaced = m.erased || m.state == settling || m.details != d })
-		if !replaced {
-			return content{}, false, f.Store.Corrupt(m.reasonKey())
-		}
-	}
-	c.reason = string(reason)
-	return c, true, nil
+	return content{body, headers, string(reason), files}, true, nil
 }
 
 // readFrom fills the cache, until a body is too large for it or corrupt. That fails no request before one needs the body.
-func (f *family) readFrom(m *message) {
+func readFrom(f *family, first uint64) {
 	var corrupt error
-	for key, body := range f.Store.Scan(m.bodyKey(), store.QueueBodies.At(f.Number, "", m.id+readAhead), false, &corrupt) {
+	for key, body := range f.Store.Scan(rows.BodyKey(f.Number, first), rows.BodyKey(f.Number, first+readAhead), false, &corrupt) {
 		id, ok := store.Split(key).Number()
 		if !ok || len(body) > bounds.QueueCacheBodyMax {
 			return

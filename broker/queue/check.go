@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 )
 
@@ -13,42 +15,42 @@ type familyID struct {
 	id     uint64
 }
 
-// Check is part of domain.Stored: every message has an id of its own in its family, its body with valid headers,
-// and the reason and files that its row announces. No body is without its message, and no
-// reason without its message or record. Records and their expiry entries match.
+// Check is part of domain.Stored: every job has an id of its own in its family, its body with valid headers,
+// and the reason and files that its row announces. No body is without its job, and no
+// reason without its job or record. Records and their expiry entries match.
 func (d *Domain) Check() (string, error) {
-	messages, failed := map[familyID]*message{}, map[familyID]*message{}
+	jobs, failed := map[familyID]*backlog.Job{}, map[familyID]*backlog.Job{}
 	for number, b := range d.All {
-		for _, q := range b.Family.queues.All {
-			for _, m := range q.messages.Scan {
-				id := familyID{number, m.id}
-				if messages[id] != nil {
-					return "", store.Damage(m.key())
+		for _, q := range b.Family.jobs.Queues().All {
+			for _, j := range q.Jobs().Scan {
+				id := familyID{number, j.ID}
+				if jobs[id] != nil {
+					return "", store.Damage(j.Row(backlog.Ready, j.Details).Key())
 				}
-				if m.state == stub {
+				if j.State() == backlog.Stub {
 					continue
 				}
-				messages[id] = m
-				if m.reasonBytes > 0 {
-					failed[id] = m
+				jobs[id] = j
+				if j.ReasonBytes > 0 {
+					failed[id] = j
 				}
 			}
 		}
 	}
-	summary := fmt.Sprintf("queue: %d messages", len(messages))
-	if err := d.checkRecords(messages, failed); err != nil {
+	summary := fmt.Sprintf("queue: %d messages", len(jobs))
+	if err := checkRecords(d, jobs, failed); err != nil {
 		return "", err
 	}
-	err := d.checkRows(store.QueueBodies, messages, func(m *message, value []byte) bool {
-		_, headers, ok := splitBody(value, m.size, m.headerBytes)
-		files, err := d.Store.Files(m.bodyKey())
-		return ok && checkHeaders(headers) == nil && err == nil && m.matches(files)
+	err := checkRows(d.Store, store.QueueBodies, jobs, func(family uint32, j *backlog.Job, value []byte) bool {
+		_, headers, ok := rows.SplitBody(value, j.Size, j.HeaderBytes)
+		files, err := d.Store.Files(rows.BodyKey(family, j.ID))
+		return ok && checkHeaders(headers) == nil && err == nil && j.Announces(files)
 	})
 	if err != nil {
 		return "", err
 	}
-	err = d.checkRows(store.QueueReasons, failed, func(m *message, reason []byte) bool {
-		return len(reason) == int(m.reasonBytes) && utf8.Valid(reason)
+	err = checkRows(d.Store, store.QueueReasons, failed, func(_ uint32, j *backlog.Job, reason []byte) bool {
+		return len(reason) == int(j.ReasonBytes) && utf8.Valid(reason)
 	})
 	if err != nil {
 		return "", err
@@ -56,39 +58,35 @@ func (d *Domain) Check() (string, error) {
 	return summary, nil
 }
 
-// checkRows checks that a table has one valid row for each of the messages, and no other. It empties the map.
-func (d *Domain) checkRows(t store.Table, messages map[familyID]*message, valid func(*message, []byte) bool) error {
-	err := d.Store.Each(t, func(k store.Key, value []byte) bool {
+// checkRows checks that a table has one valid row for each of the jobs, and no other. It empties the map.
+func checkRows(s *store.Store, t store.Table, jobs map[familyID]*backlog.Job, valid func(uint32, *backlog.Job, []byte) bool) error {
+	err := s.Each(t, func(k store.Key, value []byte) bool {
 		id, _ := k.Number()
-		m := messages[familyID{k.Family, id}]
-		delete(messages, familyID{k.Family, id})
-		return m != nil && valid(m, value)
+		j := jobs[familyID{k.Family, id}]
+		delete(jobs, familyID{k.Family, id})
+		return j != nil && valid(k.Family, j, value)
 	})
 	if err != nil {
 		return err
 	}
-	for m := range messages {
-		return store.Damage(t.At(m.family, "", m.id))
+	for x := range jobs {
+		return store.Damage(t.At(x.family, "", x.id))
 	}
 	return nil
 }
 
-// checkRecords checks that no record has the id of a message, and that each has its expiry entry.
+// checkRecords checks that no record has the id of a job, and that each has its expiry entry.
 // It adds those with a reason to failed.
-func (d *Domain) checkRecords(messages, failed map[familyID]*message) error {
-	type place struct {
-		family uint32
-		entry  expiryEntry
-	}
-	expected := map[place]bool{}
+func checkRecords(d *Domain, jobs, failed map[familyID]*backlog.Job) error {
+	expected := map[rows.Expiry]bool{}
 	err := d.Store.Each(store.QueueRecords, func(k store.Key, value []byte) bool {
-		r, ok := decodeRecord(k, value)
-		if !ok || messages[familyID{k.Family, r.ID}] != nil || r.ID > d.idLimit {
+		r, ok := rows.DecodeRecord(k, value)
+		if !ok || jobs[familyID{k.Family, r.ID}] != nil || !d.ids.issued(r.ID) {
 			return false
 		}
-		expected[place{k.Family, r.expiry(k.Name, len(value))}] = true
-		if r.reasonBytes > 0 {
-			failed[familyID{k.Family, r.ID}] = &message{details: &details{reasonBytes: r.reasonBytes}}
+		expected[r.Expiry(k.Family, k.Name, len(value))] = true
+		if r.ReasonBytes > 0 {
+			failed[familyID{k.Family, r.ID}] = &backlog.Job{Details: &rows.Details{ReasonBytes: r.ReasonBytes}}
 		}
 		return true
 	})
@@ -96,16 +94,16 @@ func (d *Domain) checkRecords(messages, failed map[familyID]*message) error {
 		return err
 	}
 	err = d.Store.Each(store.QueueRecordExpiries, func(k store.Key, value []byte) bool {
-		e, _ := decodeExpiry(k, value)
-		found := expected[place{k.Family, e}]
-		delete(expected, place{k.Family, e})
+		e, _ := rows.DecodeExpiry(k, value)
+		found := expected[e]
+		delete(expected, e)
 		return found
 	})
 	if err != nil {
 		return err
 	}
-	for p := range expected {
-		return store.Damage(p.entry.key(p.family))
+	for e := range expected {
+		return store.Damage(e.Key())
 	}
 	return nil
 }

@@ -4,16 +4,20 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// TextOldFormat is the message of a request that is rejected because CanControl is false.
+// TextOldFormat is the job of a request that is rejected because CanControl is false.
 const TextOldFormat = "job control is unavailable until every node of the cluster is upgraded"
 
 // CanControl reports whether the data has a format with the rows of job control.
@@ -27,13 +31,13 @@ func (d *Domain) Configure(s peer.Session, call peer.Call, r pattern.Route, view
 	req := view.Owned()
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		batch, v := f.configure(r, &req)
-		if v.code != 0 {
-			f.ReplyError(s, call, v.code, v.text)
+		batch, rejection := configure(f, r, &req)
+		if rejection != nil {
+			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
 		request := f.Hold(s, call)
-		f.submitPolicy(batch, func() { request.Reply(domain.Success) })
+		submitPolicy(f, batch, func() { request.Reply(domain.Success) })
 	})
 }
 
@@ -47,55 +51,75 @@ func (d *Domain) SetPolicy(ctx context.Context, number uint32, r pattern.Route, 
 	if err := cmp.Or(ctx.Err(), d.Available(store.Removing)); err != nil {
 		return err
 	}
-	var v verdict
-	b := d.Mailbox(number)
-	b.Do(func() {
+	var rejection *domain.Rejection
+	f := d.Mailbox(number).Family
+	f.Do(func() {
 		var batch store.Batch
-		if batch, v = b.Family.configure(r, &req); v.code == 0 {
-			b.Family.submitPolicy(batch, func() {})
+		if batch, rejection = configure(f, r, &req); rejection == nil {
+			submitPolicy(f, batch, func() {})
 		}
 	})
-	switch v.code {
-	case 0:
+	switch {
+	case rejection == nil:
 		return d.Store.Flush()
-	case wire.CodeQueueBadRequest:
-		return PolicyError(v.text)
+	case rejection.Code == wire.CodeQueueBadRequest:
+		return PolicyError(rejection.Text)
 	}
-	return errors.New(v.text)
+	return errors.New(rejection.Text)
 }
 
 // configure puts a changed policy in force at once, so that changes in flight build on each other,
 // and returns its row.
-func (f *family) configure(r pattern.Route, req *wire.QueueConfigureRequest) (batch store.Batch, v verdict) {
-	q, known := f.queues.Get(r.Path())
-	before := *noPolicy
-	if known {
-		before = *q.policy()
-	}
-	p, err := before.changed(req, clock.Latest(f.Clock, f.Clock.Wall()))
-	switch {
+func configure(f *family, r pattern.Route, req *wire.QueueConfigureRequest) (batch store.Batch, _ *domain.Rejection) {
+	q := f.jobs.Queue(r.Path())
+	p := changedPolicy(*q.Policy(), req, clock.Latest(f.Clock, f.Clock.Wall()))
+	switch err := p.Validate(); {
 	case err != nil:
-		return nil, verdict{code: wire.CodeQueueBadRequest, text: err.Error()}
-	case p == before:
-		return nil, v
+		return nil, reject(wire.CodeQueueBadRequest, err.Error())
+	case p == *q.Policy():
+		return nil, nil
 	case !f.domain.CanControl():
-		return nil, verdict{code: wire.CodeQueueFull, text: TextOldFormat}
-	case !known:
-		if reason := f.full(r, f.growthBy(r, nil, true, nil)); reason != "" {
-			return nil, verdict{code: wire.CodeQueueFull, text: reason}
+		return nil, reject(wire.CodeQueueFull, TextOldFormat)
+	case q == nil:
+		if rejection := checkSend(f, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
+			return nil, rejection
 		}
-		q = f.create(r.Clone())
 	}
-	f.setPolicy(q, p)
-	if key := store.QueuePolicies.Key(f.Number, r.Path(), nil); p == (policy{}) {
-		batch.Delete(key)
-	} else {
-		batch.Set(key, p.encode())
-	}
-	return batch, v
+	f.jobs.Open(r).SetPolicy(p)
+	p.Save(&batch, f.Number, r.Path())
+	return batch, nil
 }
 
-func (f *family) submitPolicy(batch store.Batch, done func()) {
+// changedPolicy returns a policy after a CONFIGURE.
+func changedPolicy(p rows.Policy, req *wire.QueueConfigureRequest, wall time.Time) rows.Policy {
+	if req.HasRate && req.Rate == 0 {
+		p.RatePeriod, p.Burst = 0, 0
+	}
+	setIf(&p.Paused, req.Paused, req.HasPaused)
+	setIf(&p.Concurrency, req.Concurrency, req.HasConcurrency)
+	setIf(&p.Rate, req.Rate, req.HasRate)
+	setIf(&p.RatePeriod, req.RatePeriod, req.HasRatePeriod)
+	setIf(&p.Burst, req.Burst, req.HasBurst)
+	setIf(&p.GroupConcurrency, req.GroupConcurrency, req.HasGroupConcurrency)
+	setIf(&p.MaxAttempts, req.MaxAttempts, req.HasMaxAttempts)
+	setIf(&p.FirstBackoff, req.FirstBackoff, req.HasFirstBackoff)
+	setIf(&p.LongestBackoff, req.LongestBackoff, req.HasLongestBackoff)
+	setIf(&p.KeepFinished, req.KeepFinished, req.HasKeepFinished)
+	setIf(&p.KeepDead, req.KeepDead, req.HasKeepDead)
+	p.KeepDeadSinceMs = cmp.Or(p.KeepDeadSinceMs, uint64(wall.UnixMilli()))
+	if p.KeepDead == 0 {
+		p.KeepDeadSinceMs = 0
+	}
+	return p
+}
+
+func setIf[T any](setting *T, value T, given bool) {
+	if given {
+		*setting = value
+	}
+}
+
+func submitPolicy(f *family, batch store.Batch, done func()) {
 	f.configuring++
 	f.Submit(batch, 0, func() {
 		f.configuring--
@@ -109,8 +133,8 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	path := r.Clone().Path()
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		answer := func(call peer.Call) { s.Reply(call, domain.Encode(f.info(path))) }
-		if q, known := f.queues.Get(path); f.configuring > 0 || known && q.changing() {
+		answer := func(call peer.Call) { s.Reply(call, domain.Encode(info(f, path))) }
+		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && q.Changing() {
 			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
 		} else {
 			answer(call)
@@ -118,19 +142,18 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	})
 }
 
-func (f *family) info(path string) *wire.QueueInfoReply {
-	q, known := f.queues.Get(path)
-	if !known {
-		return &wire.QueueInfoReply{Finished: f.records.countOf(path)}
+func info(f *family, path string) *wire.QueueInfoReply {
+	q := f.jobs.Queue(path)
+	if q == nil {
+		return &wire.QueueInfoReply{Finished: f.records.Count(path)}
 	}
 	reply := &wire.QueueInfoReply{
-		Ready: q.counts[ready], Delayed: q.counts[delayed], Blocked: q.counts[blocked],
-		Running: q.counts[reserved] + q.counts[settling], Dead: q.counts[dead],
-		Finished: f.records.countOf(path), Groups: q.groupCount(), Gate: q.gateState(), Policy: q.policy().QueuePolicy,
+		Ready: q.Count(backlog.Ready), Delayed: q.Count(backlog.Delayed), Blocked: q.Count(backlog.Blocked),
+		Running: q.Count(backlog.Reserved) + q.Count(backlog.Settling), Dead: q.Count(backlog.Dead),
+		Finished: f.records.Count(path), Groups: q.Groups(), Gate: q.Gate(), Policy: q.Policy().QueuePolicy,
 	}
-	for l := range q.heldGroups {
-		reply.HeldGroup, reply.HeldBy, reply.HeldFor = l.name, l.head().id,
-			uint64(f.Clock.Now().Sub(l.since).Milliseconds())
+	for g := range q.HeldGroups {
+		reply.HeldGroup, reply.HeldBy, reply.HeldFor = g.Name, g.Head.ID, uint64(g.For.Milliseconds())
 		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
 		break
 	}

@@ -1,17 +1,23 @@
-// Package queue is the queue domain of the broker: durable work that is delivered at least once (queue.md).
+// Package queue is the queue domain of the broker: durable jobs that are delivered at least once
+// (queue.md).
 //
-// Order, state and times of all messages are in memory. Bodies, headers and reasons are in the store, and are read by their id on a
-// goroutine of the session that gets them.
+// The packages under internal hold the state, and this one has the requests. A request that changes
+// something has three steps: check changes nothing, write cannot fail and fills a batch while the
+// family lock is still held, and publish makes the change visible once that batch is durable.
+//
+// Order, state and times of all jobs are in memory. Bodies, headers and reasons are in the store, and
+// are read without the lock on a goroutine of the session that gets them.
 package queue
 
 import (
+	"crypto/sha256"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -31,160 +37,95 @@ type Domain struct {
 	// upgraded. It is nil outside a cluster, and set before the first request.
 	Format func() uint64
 
-	metrics *metrics.Queue
-	seed    [32]byte // of tokens and jitter
-
+	metrics  *metrics.Queue
+	ids      ids
 	draining atomic.Bool
 	bodies   cache
 	standby  func() *Mirror // of TakeOver
-
-	ids             sync.Mutex
-	lastID, idLimit uint64
 }
 
 // New returns a domain without queues. Tokens and jitter are drawn from the seed.
 func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
-	d := &Domain{metrics: m, seed: seed}
+	d := &Domain{metrics: m}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeQueueNotify, Subscribed: func(id uint64) domain.Message { return &wire.QueueSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeQueueSubscriptionLimit, NotAccepted: wire.CodeQueueFull, Lost: wire.CodeQueueBackendError,
 		DeadlineMs:    env.Limits.CommandDeadlineQueueMs,
 		RequestsTotal: m.RequestsTotal, FailuresTotal: m.FailuresTotal, Latency: m.LatencySeconds,
 		Subscriptions: m.Subscriptions, Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
-	}, d.newFamily)
-	d.exportLabels()
+	}, func() *family { // for one family at a time
+		seed = sha256.Sum256(seed[:])
+		return &family{domain: d, secret: sha256.Sum256(append(seed[:], 0))}
+	})
+	exportLabels(m)
 	return d
 }
 
-// idBlock is how many ids one flush sets aside. A start leaves out the rest of the block.
+// ids issues the ids of jobs, in all families.
+type ids struct {
+	mu          sync.Mutex
+	last, limit uint64
+}
+
+// idBlock is how many ids one fsync sets aside. A start leaves out the rest of the block.
 const idBlock = 1 << 16
 
-// nextIDs returns the first of n consecutive ids that no crash brings back: the change that has them is done after the flush of
-// their block. After a restore they begin above the ids that were issued since the backup (ST-31).
-func (d *Domain) nextIDs(n int) uint64 {
-	d.ids.Lock()
-	defer d.ids.Unlock()
-	floor := d.Store.CounterFloor()
-	first := max(d.lastID, floor) + 1
-	d.lastID = first + uint64(n) - 1
-	if d.lastID > d.idLimit {
-		d.reserveIDs(max(d.idLimit, floor))
-	}
+// next returns the first of n consecutive ids that no crash brings back: the change that has them is done after
+// the fsync of their block. After a restore they begin above the ids that were issued since the backup (ST-31).
+func (x *ids) next(s *store.Store, n int) uint64 {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	floor := s.CounterFloor()
+	first := max(x.last, floor) + 1
+	x.last = first + uint64(n) - 1
+	x.cover(s, max(x.limit, floor))
 	return first
 }
 
-// reserveIDs submits the block that follows an id. The lock of the ids is held.
-func (d *Domain) reserveIDs(after uint64) {
-	d.idLimit = after + idBlock
-	var batch store.Batch
-	batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, d.idLimit))
-	d.Store.Submit(store.Change{Batch: batch})
+// cover submits the block that follows an id, if the last id is beyond the limit. The lock is held.
+func (x *ids) cover(s *store.Store, after uint64) {
+	if x.last > x.limit {
+		x.limit = after + idBlock
+		var batch store.Batch
+		batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, x.limit))
+		s.Submit(store.Change{Batch: batch})
+	}
+}
+
+// highest returns an id that no present job exceeds, and every later one does.
+func (x *ids) highest() uint64 {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.last
+}
+
+// issued reports whether a stored row can have an id.
+func (x *ids) issued(id uint64) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return id <= x.limit
 }
 
 // RaiseIDs makes later ids exceed a floor, also after a crash that keeps any later change. It does not fail.
 func (d *Domain) RaiseIDs(floor uint64) error {
-	d.ids.Lock()
-	defer d.ids.Unlock()
-	d.lastID = max(d.lastID, floor)
-	if d.lastID > d.idLimit {
-		d.reserveIDs(d.lastID)
-	}
+	d.ids.mu.Lock()
+	defer d.ids.mu.Unlock()
+	d.ids.last = max(d.ids.last, floor)
+	d.ids.cover(d.Store, d.ids.last)
 	return nil
 }
 
-// highestID returns an id that no present message exceeds, and every later one does.
-func (d *Domain) highestID() uint64 {
-	d.ids.Lock()
-	defer d.ids.Unlock()
-	return d.lastID
-}
-
-func seconds(n uint64) time.Duration {
-	return time.Duration(min(n, uint64(time.Duration(clock.Never)/time.Second))) * time.Second
-}
-
-// Reserve is.
-func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueReserveRequestView) {
-	d.request(s, call, sel, newRequest(req.Reservation, req.Batch, req.Wait))
-}
-
-// Take is Reserve with a reply that has the history of each message.
-func (d *Domain) Take(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueTakeRequestView) {
-	r := newRequest(req.Reservation, req.Batch, req.Wait)
-	r.terms, r.takes, r.showsLimit = termsOf(s, req.Settles), domain.Takes(s, req.Attachments), s.Wants(wire.CapJobControl)
-	d.request(s, call, sel, r)
-}
-
-// request executes a RESERVE or TAKE. It needs a store that takes changes, because the end of each reservation may be one.
-func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r *request) {
-	r.filed.Selector, r.filed.Value = sel.Clone(), r
-	d.Execute(s, call, store.Removing, len(sel.Text()), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		r.client, r.call = f.client(s), s.Hold(call)
-		f.reserve(r)
-	})
-}
-
-// Cancel is W-72.
-func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
-	b := d.Mailbox(s.Family())
-	b.Do(func() {
-		c := b.Family.client(s)
-		cancelled = b.Family.cancel(c, call.Label) || b.Family.cancelWaiter(c, call.Label)
-	})
-	return cancelled
-}
-
-// Extend is Q-09.
-func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueExtendRequestView) {
-	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		if m := f.reserved(s, call, r, req.MessageID, req.Token, now); m != nil {
-			m.at = now.Add(seconds(req.Reservation))
-			f.wheel.Moved(m)
-			s.Reply(call, domain.Success)
-		}
-	})
-}
-
-// Complete is.
-func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueCompleteRequestView) {
-	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
-		if m := f.reserved(s, call, r, req.MessageID, req.Token, now); m != nil {
-			m.queue.clearFailures()
-			f.removeFor(f.Hold(s, call), m, ending{state: wire.QueueJobStateCompleted, byHolder: true})
-		} else {
-			f.endStubOf(f.find(r, req.MessageID), req.Token)
-		}
-	})
-}
-
-// Remove removes a message that waits, or with force one that is reserved.
-func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
-	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		switch m := f.present(s, call, r, req.MessageID); {
-		case m == nil:
-		case m.state.waits(), req.Force && m.state != dead:
-			f.removeFor(f.Hold(s, call), m, ending{state: wire.QueueJobStateCancelled})
-		case m.state == dead:
-			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
-		default:
-			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
-		}
-	})
-}
-
-// Subscribe is W-91 to W-93.
+// Subscribe registers for notifications of ready jobs (W-91 to W-93).
 func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.QueueSubscribeRequestView) {
 	d.Register(s, call, sel)
 }
 
-// Unsubscribe is W-95.
+// Unsubscribe ends that registration (W-95).
 func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.QueueUnsubscribeRequestView) {
 	d.Unregister(s, call, sel)
 }
 
-// Drain announces the end of the broker. Sessions that end from now on are not held against their messages, and KEEP
+// Drain announces the end of the broker. Sessions that end from now on are not held against their jobs, and KEEP
 // grants the grace period too. It must precede GOAWAY, which clients answer with KEEP.
 func (d *Domain) Drain() { d.draining.Store(true) }
 
@@ -193,4 +134,50 @@ func (d *Domain) DrainFamily(number uint32) {
 	d.Look(number, func(f *family) { f.draining = true })
 }
 
-func (f *family) drains() bool { return f.draining || f.domain.draining.Load() }
+// HoldGroups withholds exclusive jobs until an instant, when the handlers that an earlier lifetime
+// has started are cancelled. It is called after Load and before the first request.
+func (d *Domain) HoldGroups(until clock.Instant) {
+	for _, f := range familiesWhere(d, nil) {
+		f.Do(func() {
+			for _, q := range f.jobs.Queues().All {
+				q.Withhold(until)
+			}
+		})
+	}
+}
+
+// NeedsHold reports whether the next lifetime must call HoldGroups, because an exclusive job may be
+// running that the store does not know of. It is called when all sessions have ended.
+func (d *Domain) NeedsHold() (needed bool) {
+	for _, f := range familiesWhere(d, nil) {
+		eachQueue(d, f.Number, func(q *backlog.Queue) { needed = needed || q.NeedsHold() })
+	}
+	return needed
+}
+
+// familiesWhere returns the families that exist now and pass a test, unless that is nil, in
+// ascending order. The caller takes their locks itself.
+func familiesWhere(d *Domain, test func(*backlog.Totals) bool) (found []*family) {
+	for _, b := range d.All {
+		if test == nil || test(b.Family.jobs.Totals()) {
+			found = append(found, b.Family)
+		}
+	}
+	return found
+}
+
+// eachQueue calls visit for the queues of a family, and releases the lock between slices of them.
+func eachQueue(d *Domain, number uint32, visit func(*backlog.Queue)) {
+	visitQueues(d, number, func(_ *family, q *backlog.Queue) int {
+		visit(q)
+		return 0
+	})
+}
+
+// visitQueues is eachQueue for a visit that walks workers, as in backlog.Backlog.Slice.
+func visitQueues(d *Domain, number uint32, visit func(*family, *backlog.Queue) (workers int)) {
+	for from, more := "", true; more; {
+		more = false
+		d.Look(number, func(f *family) { from, more = f.jobs.Slice(from, func(q *backlog.Queue) int { return visit(f, q) }) })
+	}
+}

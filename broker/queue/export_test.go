@@ -1,12 +1,38 @@
 package queue
 
-import "unsafe"
+import (
+	"reflect"
+	"unsafe"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/matching"
+	"github.com/fitzwire/fitz/broker/subscription"
+)
+
+// field returns a private field of a part, so that a test can compare it with what follows from the
+// part's API. Each step is the name of a field or an index. A nil pointer on the way yields the zero Value.
+func field(part any, steps ...any) reflect.Value {
+	v := reflect.ValueOf(part)
+	for _, step := range steps {
+		if v = reflect.Indirect(v); !v.IsValid() {
+			return v
+		}
+		if name, ok := step.(string); ok {
+			v = v.FieldByName(name)
+		} else {
+			v = v.Index(step.(int))
+		}
+		v = reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() // which lifts the ban on private fields
+	}
+	return v
+}
 
 // LooksAtParked returns how many entries of the index of parked requests were looked at.
 func (d *Domain) LooksAtParked() (n uint64) {
 	for _, b := range d.All {
-		for _, line := range b.Family.lines {
-			n += line.Work().Examined
+		for _, index := range field(b.Family.workers, "index").Interface().([domain.Payloads]*subscription.Index[*matching.Request]) {
+			n += index.Work().Examined
 		}
 	}
 	return n
@@ -15,7 +41,8 @@ func (d *Domain) LooksAtParked() (n uint64) {
 // Clients returns of how many sessions something is kept.
 func (d *Domain) Clients() (n int) {
 	for _, b := range d.All {
-		n += len(b.Family.clients)
+		f := b.Family
+		n += max(len(f.workers.Workers()), field(f.jobs, "holders").Len(), len(f.waiters.bySession))
 	}
 	return n
 }
@@ -31,4 +58,4 @@ func (d *Domain) Evict() {
 }
 
 // MessageBytes is the size of a message without details.
-const MessageBytes = unsafe.Sizeof(message{})
+const MessageBytes = unsafe.Sizeof(backlog.Job{})

@@ -8,30 +8,33 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file has the requests with which a program follows one job: GET, WAIT and PROGRESS.
+// This file has the requests with which a program follows one job: GET and WAIT.
 
 // Get replies with the record of a job.
 func (d *Domain) Get(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueGetRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		f.get(s, call, r.Clone(), req.MessageID)
+		get(f, s, call, r.Clone(), req.MessageID)
 	})
 }
 
 // get answers after the writes that the job waits for, which may be the session's own (ST-04).
-func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64) {
-	m := f.find(r, id)
-	removed := m == nil || m.erased
+func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64) {
+	j := f.jobs.Find(r, id)
+	removed := j == nil || j.Erased()
 	answer := func(call peer.Call) {
-		whole, err := f.lookUp(r, id, removed)
-		f.answerRecord(s, call, whole, err)
+		whole, err := lookUp(f, r, id, removed)
+		answerRecord(f, s, call, whole, err)
 	}
-	if m != nil && (m.erased || m.state == settling) {
+	if j != nil && (j.Erased() || j.State() == backlog.Settling) {
 		f.AfterFlush(s, call, answer)
 	} else {
 		f.Then(func() { answer(call) })
@@ -40,23 +43,21 @@ func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64)
 
 // lookUp returns the record of a job, without the lock. With removed, it is only in the store,
 // although a stub may be left.
-func (f *family) lookUp(r pattern.Route, id uint64, removed bool) (whole wire.QueueJobRecord, err error) {
-	var found *record
+func lookUp(f *family, r pattern.Route, id uint64, removed bool) (whole wire.QueueJobRecord, err error) {
+	var found *rows.Record
 	f.Do(func() {
-		if m := f.find(r, id); m != nil && !removed {
-			found = f.recordOf(m)
+		if j := f.jobs.Find(r, id); j != nil && !removed {
+			found = j.Record()
 		}
 	})
 	if found == nil {
-		if found, err = f.storedRecord(r.Path(), id); err != nil {
-			return wire.QueueJobRecord{ID: id}, err
-		}
+		return f.stored.Get(r.Path(), id)
 	}
-	return f.withLastError(found)
+	return f.stored.WithLastError(found)
 }
 
 // answerRecord replies to a GET or a WAIT, whose replies have the same layout.
-func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
+func answerRecord(f *family, s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
 	if err != nil {
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
@@ -64,98 +65,92 @@ func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRec
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
 }
 
-// waiter is a parked WAIT.
-type waiter struct {
-	deadline
-	client  *client
-	call    peer.Call
-	message *message
-	place   *list.Element // among the waiters of the message
-}
-
 // Wait is Get once the job has finished, or the time is over.
 func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueWaitRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		m, c := f.find(r, req.MessageID), f.client(s)
-		switch {
-		case m == nil || m.erased || m.state == dead && !m.reviving || req.Wait == 0:
-			f.get(s, call, r.Clone(), req.MessageID)
-		case int64(len(c.waiters)) >= f.Limits.QueueJobWaitsPerSessionMax:
+		switch j := f.jobs.Find(r, req.MessageID); {
+		case j == nil || j.Erased() || j.State() == backlog.Dead && !j.Reviving() || req.Wait == 0:
+			get(f, s, call, r.Clone(), req.MessageID)
+		case int64(len(f.waiters.bySession[s.Number()])) >= f.Limits.QueueJobWaitsPerSessionMax:
 			f.ReplyError(s, call, wire.CodeQueueFull, "queue_job_waits_per_session_max is reached")
 		default:
-			w := &waiter{client: c, call: s.Park(s.Hold(call)), message: m}
-			w.at = now.Add(domain.Ms(int64(req.Wait)))
-			f.addWaiter(w)
+			f.waiters.add(&waiter{session: s, call: s.Park(s.Hold(call)), job: j}, now.Add(domain.Ms(int64(req.Wait))))
 		}
 	})
 }
 
-func (f *family) addWaiter(w *waiter) {
-	if f.waiters[w.message] == nil {
-		f.waiters[w.message] = list.New()
-	}
-	w.place = f.waiters[w.message].PushBack(w)
-	w.client.waiters = append(w.client.waiters, w)
-	f.wheel.Add(w)
+// waiters are the parked WAIT requests of a family.
+type waiters struct {
+	family    *family
+	byJob     map[*backlog.Job]*list.List
+	bySession map[uint64][]*waiter
 }
 
-func (f *family) dropWaiter(w *waiter) {
-	others := f.waiters[w.message]
-	others.Remove(w.place)
-	if others.Len() == 0 {
-		delete(f.waiters, w.message)
-	}
-	w.client.waiters = slices.DeleteFunc(w.client.waiters, func(other *waiter) bool { return other == w })
-	f.wheel.Remove(w)
+type waiter struct {
+	timer.Deadline
+	all     *waiters
+	session peer.Session
+	call    peer.Call
+	job     *backlog.Job
+	place   *list.Element // among the waiters of the job
 }
 
-func (f *family) awaited(m *message) bool { return len(f.waiters) > 0 && f.waiters[m] != nil }
+func (x *waiters) add(w *waiter, until clock.Instant) {
+	if x.byJob[w.job] == nil {
+		x.byJob[w.job] = list.New()
+	}
+	w.all, w.place = x, x.byJob[w.job].PushBack(w)
+	x.bySession[w.session.Number()] = append(x.bySession[w.session.Number()], w)
+	x.family.wheel.Set(w, until)
+}
 
-// answerWaiters gives the record of a job that has ended to all who wait for it.
-func (f *family) answerWaiters(m *message, r *record) {
-	for f.awaited(m) {
-		f.answerWaiter(f.waiters[m].Front().Value.(*waiter), r)
+// await reports whether any of them waits for a job.
+func (x *waiters) await(j *backlog.Job) bool { return len(x.byJob) > 0 && x.byJob[j] != nil }
+
+// answer gives the record of a job that has ended to all who wait for it.
+func (x *waiters) answer(j *backlog.Job, r *rows.Record) {
+	for x.await(j) {
+		x.byJob[j].Front().Value.(*waiter).answer(r)
 	}
 }
 
-// answerWaiter reads and replies on a goroutine of the waiter's session.
-func (f *family) answerWaiter(w *waiter, r *record) {
-	f.dropWaiter(w)
-	s := w.client.session
+// cancel ends the session's WAIT with a correlation ID, and reports whether there is one.
+func (x *waiters) cancel(s peer.Session, label uint64) bool {
+	for _, w := range x.bySession[s.Number()] {
+		if w.call.Label == label {
+			w.drop()
+			x.family.ReplyError(s, w.call, wire.CodeRequestCancelled, wire.TextCancelled)
+			return true
+		}
+	}
+	return false
+}
+
+func (w *waiter) drop() {
+	x, session := w.all, w.session.Number()
+	x.byJob[w.job].Remove(w.place)
+	if x.byJob[w.job].Len() == 0 {
+		delete(x.byJob, w.job)
+	}
+	x.bySession[session] = slices.DeleteFunc(x.bySession[session], func(other *waiter) bool { return other == w })
+	if len(x.bySession[session]) == 0 {
+		delete(x.bySession, session)
+	}
+	x.family.wheel.Remove(w)
+}
+
+// answer reads and replies on a goroutine of the waiter's session.
+func (w *waiter) answer(r *rows.Record) {
+	w.drop()
+	f := w.all.family
 	f.Then(func() {
-		s.Resume(func() {
-			whole, err := f.withLastError(r)
-			f.answerRecord(s, w.call, whole, err)
+		w.session.Resume(func() {
+			whole, err := f.stored.WithLastError(r)
+			answerRecord(f, w.session, w.call, whole, err)
 		})
 	})
 }
 
-func (w *waiter) expire(f *family) { f.answerWaiter(w, f.recordOf(w.message)) }
-
-// cancelWaiter ends the session's WAIT with a label, and reports whether there is one.
-func (f *family) cancelWaiter(c *client, label uint64) bool {
-	at := slices.IndexFunc(c.waiters, func(w *waiter) bool { return w.call.Label == label })
-	if at < 0 {
-		return false
-	}
-	w := c.waiters[at]
-	f.dropWaiter(w)
-	f.ReplyError(c.session, w.call, wire.CodeRequestCancelled, wire.TextCancelled)
-	return true
-}
-
-// Progress notes how far the holder of a job has come.
-func (d *Domain) Progress(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueProgressRequestView) {
-	d.Execute(s, call, store.Reading, len(req.Route)+len(req.Progress), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		switch m := f.present(s, call, r, req.MessageID); {
-		case m == nil:
-		case !m.heldBy(s, req.Token, now):
-			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
-		default:
-			f.progress[m] = string(req.Progress)
-			s.Reply(call, domain.Success)
-		}
-	})
-}
+// Expire is part of timer.Task.
+func (w *waiter) Expire() { w.answer(w.job.Record()) }

@@ -2,60 +2,71 @@ package queue
 
 import (
 	"fmt"
-	"maps"
 	"slices"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 )
 
 // Index describes all that a start loads, in lines that do not depend on the order of loading. It
-// omits the position that a requeued message gets when its delay expires: a start puts it behind all
-// messages, and a standby behind those that it had then.
+// omits the position that a requeued job gets when its delay expires: a start puts it behind all
+// jobs, and a standby behind those that it had then.
 func (d *Domain) Index() (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
-	add("ids: %d %d", d.lastID, d.idLimit)
+	add("ids: %d %d", d.ids.last, d.ids.limit)
 	for number, b := range d.All {
 		f := b.Family
-		if f.indexBytes == 0 && f.wheel.Len()+len(f.groups)+f.queues.Len() == 0 {
+		totals, masks := f.jobs.Totals(), field(f.jobs, "wildcards").Len()
+		if f.indexBytes() == 0 && f.wheel.Len()+masks+f.jobs.Queues().Len() == 0 {
 			continue
 		}
-		add("family: %d %v, %d bytes, %d kept, %d timed, %d groups", number, f.counts[:gone], f.indexBytes, f.kept, f.wheel.Len(), len(f.groups))
-		for path, q := range f.queues.All {
-			add("queue: %s %t %v, %d bytes, %d ready, dead %v, grouped %t",
-				path, q.family == f, q.counts[:gone], q.bytes, q.ready.Len(), q.dead.Keys(), q.ready.members[0].next != nil)
-			add("policy: %+v", *q.policy())
-			for p, l := range q.withFiles {
-				if l != nil {
-					add("lane: %d, %d ready of %d, grouped %t", p, l.Len(), f.readyWith[p+1], l.members[0].next != nil)
+		add("family: %d %v, %d bytes, %d kept, %d timed, %d masks",
+			number, totals.Jobs[:backlog.Gone], f.indexBytes(), totals.Kept, f.wheel.Len(), masks)
+		for path, q := range f.jobs.Queues().All {
+			add("queue: %s %t %v, %d bytes, dead %v", path, field(q, "backlog").Interface() == f.jobs,
+				q.Stats().Jobs[:backlog.Gone], q.Stats().Bytes, q.DeadLetters().Keys())
+			add("policy: %+v", *q.Policy())
+			for p := range domain.Payloads {
+				if l := q.Lane(p); l != nil {
+					add("lane: %d, %d ready of %d, in a ring %t", p, l.Len(), totals.ReadyWith[p], inRing(l))
 				}
 			}
-			for _, m := range q.messages.Scan {
-				lines = append(lines, d.describeMessage(*m))
+			for _, j := range q.Jobs().Scan {
+				lines = append(lines, d.describeJob(j))
 			}
 		}
-		add("long keys: %v", f.long)
-		add("records: %d, paused: %d", f.records.count, f.paused)
+		add("long keys: %v %v", field(f.idempotency, "long"), field(f.idempotency, "longBytes"))
+		add("records: %d, paused: %d", f.records.Len(), totals.Paused)
 		var keys []string
-		for k := range maps.Values(f.keys) {
-			keys = append(keys, fmt.Sprint("key: ", k.keyName, k.sequence, k.firstID, k.lifetimeSecs, max(k.at, d.Clock.Now()), k.links.Filed()))
+		for _, value := range field(f.idempotency, "byName").Seq2() {
+			k := value.Interface().(*dedup.Key)
+			keys = append(keys, fmt.Sprintln("key:", field(k, "fullName"), field(k, "sequence"), field(k, "firstID"),
+				field(k, "lifetimeSecs"), max(k.At, d.Clock.Now()), k.Links().Filed()))
 		}
 		lines = append(lines, slices.Sorted(slices.Values(keys))...)
 	}
 	return lines
 }
 
-func (d *Domain) describeMessage(m message) string {
-	details, at := *m.details, "never"
-	if m.links.Filed() {
-		at = fmt.Sprint(m.at)
+// inRing reports whether wildcard requests can find a lane.
+func inRing(lane any) bool { return !field(lane, "members", 0, "next").IsNil() }
+
+func (d *Domain) describeJob(j *backlog.Job) string {
+	details, extras, at := *j.Details, *j.Extras(), "never"
+	if j.Links().Filed() {
+		at = fmt.Sprint(j.At)
 	}
-	if m.state != dead && m.state != reserved && details.holdMs > 0 && details.position >= m.id && details.position <= d.idLimit &&
-		details.readyMs <= d.Clock.Wall().UnixMilli() {
-		details.position = 1
+	if j.State() != backlog.Dead && j.State() != backlog.Reserved && details.HoldMs > 0 && details.Position >= j.ID &&
+		details.Position <= d.ids.limit && details.ReadyMs <= d.Clock.Wall().UnixMilli() {
+		details.Position = 1
 	}
-	more := *details.more()
-	details.extras, more.turn = nil, 0
-	if m.lined() && m.state != delayed { // a start forgets turns
-		details.position = 0
+	details.SetExtras(rows.Extras{})
+	extras.Turn = 0
+	if j.Chained() && j.State() != backlog.Delayed { // a start forgets turns
+		details.Position = 0
 	}
 	return fmt.Sprintf("state %d: id %d due %d size %d token %d at %s %t %t %+v %+v",
-		m.state, m.id, m.dueMs, m.size, m.token, at, m.kept, m.settles(), details, more)
+		j.State(), j.ID, j.DueMs, j.Size, j.Token(), at, j.Kept(), j.Settles(), details, extras)
 }

@@ -5,46 +5,50 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Job is a valid message that is not sent yet. It may be sent any number of times.
+// Job is a valid job that is not sent yet. It may be sent any number of times.
 type Job struct {
 	value   []byte // as stored: the body, then the headers
-	options details
+	options rows.Details
 	files   store.Files
 	runAtMs int64 // Unix time; 0 for none
 	replace bool
 }
 
-// NewJob validates a message for a queue and copies it. It needs no lock.
+// NewJob validates a job for a queue and copies it. It needs no lock.
 func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	if most := bounds.QueueBodyMax - len(r.Text()); len(e.Body) > most {
 		return Job{}, fmt.Errorf("the body has %d bytes, and queue_body_max allows %d on this route", len(e.Body), most)
 	}
-	d := details{
-		delayMs:     int64(e.Delay)*1000 + int64(e.DelayFraction),
-		lifetimeMs:  int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
-		maxAttempts: e.MaxAttempts, priority: int8(e.Priority), headerBytes: uint16(domain.HeaderBytes(e.Headers)),
+	d := rows.Details{
+		DelayMs:     int64(e.Delay)*1000 + int64(e.DelayFraction),
+		LifetimeMs:  int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
+		MaxAttempts: e.MaxAttempts, Priority: int8(e.Priority), HeaderBytes: uint16(domain.HeaderBytes(e.Headers)),
 	}
-	d.setExtras(extras{group: e.Group, unique: e.Unique, keepMs: int64(e.KeepFinished), hasKeep: e.HasKeepFinished})
+	d.SetExtras(rows.Extras{Group: e.Group, Unique: e.Unique, KeepMs: int64(e.KeepFinished), HasKeep: e.HasKeepFinished})
 	switch {
-	case d.lifetimeMs > 0 && d.lifetimeMs <= d.delayMs:
+	case d.LifetimeMs > 0 && d.LifetimeMs <= d.DelayMs:
 		return Job{}, errors.New("expires_after must be longer than the delay")
-	case e.HasRunAt && d.delayMs > 0:
+	case e.HasRunAt && d.DelayMs > 0:
 		return Job{}, errors.New("run_at cannot be combined with a delay")
 	}
 	if err := cmp.Or(CheckReplace(e.Replace, e.Unique), checkHeaders(e.Headers)); err != nil {
 		return Job{}, err
 	}
 	return Job{
-		value: joinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace,
+		value: rows.JoinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace,
 	}, nil
 }
 
@@ -65,29 +69,13 @@ func SendAccess(replace bool) wire.AccessLevel {
 }
 
 // Controlled reports whether the job has an option that only a domain with CanControl can store.
-func (j *Job) Controlled() bool { return j.runAtMs > 0 || j.options.extended() }
+//
+// Deprecated: The domain checks this when the job is sent.
+func (j *Job) Controlled() bool { return j.controlled() }
 
-// checkOptions is the part of check that concerns the options of a job.
-func (f *family) checkOptions(j *Job) verdict {
-	if !j.Controlled() {
-		return verdict{}
-	}
-	if !f.domain.CanControl() {
-		return verdict{code: wire.CodeQueueFull, text: TextOldFormat}
-	}
-	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
-	case ahead/1000 > longest:
-		text := fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest)
-		return verdict{code: wire.CodeQueueBadRequest, text: text}
-	case j.options.lifetimeMs > 0 && j.options.lifetimeMs <= ahead:
-		return verdict{
-			code: wire.CodeQueueBadRequest, text: "expires_after counts from sending, and must end after run_at",
-		}
-	}
-	return verdict{}
-}
+func (j *Job) controlled() bool { return j.runAtMs > 0 || j.options.Extended() }
 
-// NewJobWithFiles is NewJob for a message with a large body or an attachment, which the caller holds.
+// NewJobWithFiles is NewJob for a job with a large body or an attachment, which the caller holds.
 func NewJobWithFiles(r pattern.Route, e wire.QueueEntry, files store.Files) (Job, error) {
 	job, err := NewJob(r, e)
 	if err != nil {
@@ -100,13 +88,13 @@ func NewJobWithFiles(r pattern.Route, e wire.QueueEntry, files store.Files) (Job
 }
 
 // Bytes returns what the job counts for queue_bytes_max.
-func (j *Job) Bytes() int64 { return j.growth().bytes }
+func (j *Job) Bytes() int64 { return int64(len(j.value)) + bounds.QueueMessageOverhead }
 
 // attach gives a job its files. It returns why the job cannot have them, or the empty string.
 func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
 	j.files = files
-	j.options.noteFiles(files)
-	return domain.CheckItem(files, len(j.value)-int(j.options.headerBytes), bounds.QueueBodyMax-len(r.Text()))
+	j.options.NoteFiles(files)
+	return domain.CheckItem(files, len(j.value)-int(j.options.HeaderBytes), bounds.QueueBodyMax-len(r.Text()))
 }
 
 // checkHeaders returns why a delivery could not carry the headers, or nil.
@@ -123,4 +111,21 @@ func checkHeaders(headers []wire.QueueHeader) error {
 		}
 	}
 	return domain.CheckHeaderNames(headers)
+}
+
+// instance returns the job as it is sent now.
+func (j *Job) instance(id uint64, c clock.Clock, now clock.Instant, wall time.Time) *backlog.Job {
+	d, due := j.options, wall.UnixMilli()
+	if d.LifetimeMs > 0 {
+		d.Expiry = now.Add(domain.Ms(d.LifetimeMs))
+	}
+	switch {
+	case j.runAtMs > due:
+		d.DelayMs, due = j.runAtMs-due, j.runAtMs
+	case d.DelayMs > 0 || d.LifetimeMs > 0:
+		due = rows.DueMs(clock.Latest(c, wall), domain.Ms(d.DelayMs))
+	}
+	sent := &backlog.Job{Details: rows.Share(d), ID: id, Size: uint16(len(j.value) - int(d.HeaderBytes)), DueMs: due}
+	sent.At = now.Add(domain.Ms(d.DelayMs))
+	return sent
 }

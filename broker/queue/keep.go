@@ -6,46 +6,90 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
+// This file has the requests with which a holder goes on working: EXTEND, KEEP and PROGRESS.
+
+// Extend replaces the expiry of a reservation.
+func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueExtendRequestView) {
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
+		if j := reserved(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+			f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
+			s.Reply(call, domain.Success)
+		}
+	})
+}
+
+// reserved returns the job that an EXTEND or COMPLETE names, or answers why there is none (queue.md
+// section 4, Q-21).
+func reserved(f *family, s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
+	f.Serve(now)
+	q := f.jobs.Queue(r.Path())
+	switch j := q.Find(id); {
+	case q == nil:
+		f.ReplyError(s, call, wire.CodeQueueNotFound, wire.TextQueueNotFound)
+	case j == nil || j.Holder() != s.Number() && !(j.Token() == token && j.HeldExclusively()):
+		f.notFound(s, call, false)
+	case j.State().Removed():
+		f.notFound(s, call, true)
+	case j.State() != backlog.Reserved || j.At <= now:
+		f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+	case j.Token() != token:
+		f.ReplyError(s, call, wire.CodeQueueInvalidToken, wire.TextInvalidToken)
+	default:
+		return j
+	}
+	return nil
+}
+
+// held is reserved for KEEP and PROGRESS, which also accept a kept reservation from any session.
+func held(f *family, s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
+	f.Serve(now)
+	j := f.present(s, call, r, id)
+	if j != nil && !j.HeldBy(s.Number(), token, now) {
+		f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+		return nil
+	}
+	return j
+}
+
+// Progress notes how far the holder of a job has come.
+func (d *Domain) Progress(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueProgressRequestView) {
+	d.Execute(s, call, store.Reading, len(req.Route)+len(req.Progress), func(f *family, now clock.Instant) {
+		if j := held(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+			j.SetProgress(string(req.Progress))
+			s.Reply(call, domain.Success)
+		}
+	})
+}
+
 // Keep stores a reservation, so that it outlasts its session and the process, or renews a stored one.
 func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueKeepRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		m := f.present(s, call, r, req.MessageID)
-		if m == nil {
-			return
-		}
-		if !m.heldBy(s, req.Token, now) {
-			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
-			return
-		}
-		granted := seconds(req.Reservation)
+		granted := rows.Seconds(req.Reservation)
 		if d.ResumeLimitsAll || !s.Wants(wire.CapWorkers) {
 			granted = min(granted, domain.Ms(d.Limits.QueueResumeMs))
 		}
 		if f.drains() {
 			granted += domain.Ms(d.Limits.DrainGraceMs)
 		}
-		f.keep(s, call, m, granted, now)
+		if j := held(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+			keep(f, s, call, j, granted, now)
+		}
 	})
 }
 
-// heldBy reports whether the token is that of a current reservation which the session may use.
-func (m *message) heldBy(s peer.Session, token uint64, now clock.Instant) bool {
-	return m.state == reserved && m.at > now && m.token == token &&
-		(m.kept || m.session == s.Number() || m.heldExclusively())
-}
-
-// keep replies once the store would hold the message for the granted time after a restart. So a
-// renewal writes nothing, and is not rejected because the store is behind.
-func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.Duration, now clock.Instant) {
+// keep replies once the store would hold the job for the granted time after a restart. So a renewal
+// writes nothing, and is not rejected because the store is behind.
+func keep(f *family, s peer.Session, call peer.Call, j *backlog.Job, granted time.Duration, now clock.Instant) {
 	reply := domain.Encode(&wire.QueueKeepReply{Granted: uint64(granted.Milliseconds())})
-	if m.kept && granted.Milliseconds() <= m.holdMs && f.keeping[m] == 0 {
-		f.renew(s, m, now.Add(granted))
+	if j.Kept() && granted.Milliseconds() <= j.HoldMs && f.keeping[j] == 0 {
+		renew(f, s, j, now.Add(granted))
 		s.Reply(call, reply)
 		return
 	}
@@ -53,21 +97,15 @@ func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.D
 		f.ReplyError(s, call, wire.CodeQueueFull, reason)
 		return
 	}
-	f.renew(s, m, now.Add(granted))
-	if !m.kept || granted.Milliseconds() > m.holdMs {
-		d := *m.details
-		d.holdMs = granted.Milliseconds()
-		m.details = &d
-	}
-	f.setKept(m, true)
+	renew(f, s, j, now.Add(granted))
 	var batch store.Batch
-	m.save(&batch, reserved, m.details)
+	j.Keep(&batch, granted.Milliseconds())
 	request := f.Hold(s, call)
-	f.keeping[m]++
+	f.keeping[j]++
 	f.Submit(batch, 0, func() {
-		f.keeping[m]--
-		if f.keeping[m] == 0 {
-			delete(f.keeping, m)
+		f.keeping[j]--
+		if f.keeping[j] == 0 {
+			delete(f.keeping, j)
 		}
 		request.Reply(reply)
 	})
@@ -75,25 +113,12 @@ func (f *family) keep(s peer.Session, call peer.Call, m *message, granted time.D
 
 // renew sets the expiry of a reservation, and moves it to the session that asks. A kept one never gets
 // shorter: if the reply is lost, the handler runs until the deadline of an earlier grant.
-func (f *family) renew(s peer.Session, m *message, until clock.Instant) {
-	if m.session != s.Number() {
-		f.detach(m)
-		m.session, m.terms = f.client(s).session.Number(), termsOf(s, m.settles())
-		f.attach(m)
+func renew(f *family, s peer.Session, j *backlog.Job, until clock.Instant) {
+	if j.Holder() != s.Number() {
+		f.jobs.Transfer(j, f.workers.Worker(s).Session.Number(), termsOf(s, j.Settles()))
 	}
-	if m.kept {
-		until = max(until, m.at)
+	if j.Kept() {
+		until = max(until, j.At)
 	}
-	m.at = until
-	f.wheel.Moved(m)
-}
-
-func (f *family) setKept(m *message, kept bool) {
-	switch {
-	case kept && !m.kept:
-		f.kept++
-	case !kept && m.kept:
-		f.kept--
-	}
-	m.kept = kept
+	f.jobs.Extend(j, until)
 }

@@ -10,29 +10,33 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // Mirror is the index as a start would load it now, kept current row by row. It expires delays,
 // because no row records that. It writes nothing, so what a leader would have to decide stays
-// suspended until the takeover: kept reservations, and lifetimes, keys and dead letters that have expired. It is
-// not safe for concurrent use.
+// suspended until the takeover: kept reservations, and lifetimes, idempotency keys and dead letters
+// that have expired. It is not safe for concurrent use.
 type Mirror struct {
-	shared   domain.Shared
-	ids      Domain // only its lastID and idLimit are used
+	limits   *bounds.Limits
+	clock    clock.Clock
+	ids      ids
 	families map[uint32]*mirroredFamily
 	// skipped are the families that have not served at some time. The takeover reads those that serve again from the store.
 	skipped map[uint32]bool
-	paths   keyPaths
 	due     clock.Instant
 }
 
 type mirroredFamily struct {
-	family
+	index
 	// These are in no wheel.
-	suspended   messages
-	expiredKeys map[*key]bool
+	suspended   backlog.Jobs
+	expiredKeys map[*dedup.Key]bool
 }
 
 // Mirrored reports whether an operation may change a row that the index has.
@@ -53,27 +57,16 @@ func Mirrored(op store.Op) bool {
 
 // NewMirror returns the index of an empty store. The domain that takes it over needs the same clock.
 func NewMirror(limits *bounds.Limits, c clock.Clock) *Mirror {
-	x := &Mirror{families: map[uint32]*mirroredFamily{}, skipped: map[uint32]bool{}, due: clock.Never}
-	x.shared.Env = domain.Env{Limits: limits, Clock: c}
-	return x
-}
-
-func (x *Mirror) family(number uint32) *mirroredFamily {
-	f := x.families[number]
-	if f == nil {
-		f = &mirroredFamily{family: family{domain: &x.ids, backlog: newBacklog()}, expiredKeys: map[*key]bool{}}
-		f.Shared, f.Number = &x.shared, number
-		x.families[number] = f
+	return &Mirror{
+		limits: limits, clock: c, families: map[uint32]*mirroredFamily{}, skipped: map[uint32]bool{}, due: clock.Never,
 	}
-	return f
 }
 
-// now reads both clocks at one moment. A pause between the two readings would shift deadlines.
-func (x *Mirror) now() (clock.Instant, time.Time) {
-	for c := x.shared.Clock; ; {
-		now, wall := c.Now(), c.Wall()
-		if c.Now().Sub(now) < time.Millisecond {
-			return now, wall
+// loader reads both clocks at one moment. A pause between the two readings would shift deadlines.
+func (x *Mirror) loader() loader {
+	for {
+		if l := (loader{&x.ids, x.clock.Now(), x.clock.Wall()}); x.clock.Now().Sub(l.now) < time.Millisecond {
+			return l
 		}
 	}
 }
@@ -87,25 +80,25 @@ func (x *Mirror) Load(from store.Source, cancelled func() bool) error {
 	for number, state := range states {
 		x.skipped[number] = !state.Serves()
 	}
-	now, wall := x.now()
+	l := x.loader()
 	for _, t := range indexedTables {
 		failed := from.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(key, value []byte) bool {
-			err = x.change(store.Op{Verb: store.Set, Key: key, Value: value}, now, wall)
+			err = x.change(store.Op{Verb: store.Set, Key: key, Value: value}, l)
 			return err == nil && !cancelled()
 		})
 		if err = cmp.Or(failed, err); err != nil {
 			return err
 		}
-		x.ids.lastID = x.ids.idLimit
+		x.ids.last = x.ids.limit
 	}
 	return nil
 }
 
 // Apply follows operations for which Mirrored is true. After an error the mirror is unusable.
 func (x *Mirror) Apply(ops []store.Op) error {
-	now, wall := x.now()
+	l := x.loader()
 	for _, op := range ops {
-		if err := x.change(op, now, wall); err != nil {
+		if err := x.change(op, l); err != nil {
 			return err
 		}
 	}
@@ -113,87 +106,76 @@ func (x *Mirror) Apply(ops []store.Op) error {
 }
 
 // change follows one operation. A range of these tables is deleted only in a family that does not serve.
-func (x *Mirror) change(op store.Op, now clock.Instant, wall time.Time) error {
-	row := store.Split(op.Key)
+func (x *Mirror) change(op store.Op, l loader) error {
+	k := store.Split(op.Key)
 	if op.Suspends() {
-		x.skipped[row.Family] = true
-		delete(x.families, row.Family)
+		x.skipped[k.Family] = true
+		delete(x.families, k.Family)
 	}
-	if x.skipped[row.Family] && store.Table(op.Key[0]) != store.QueueIDs {
+	if x.skipped[k.Family] && store.Table(op.Key[0]) != store.QueueIDs {
 		return nil
 	}
-	if row.Family == 0 || op.Verb == store.DeleteRange {
+	if k.Family == 0 || op.Verb == store.DeleteRange {
 		return store.Damage(op.Key)
 	}
-	if store.Table(op.Key[0]) == store.QueueIDs {
-		if _, ok := store.ReadNumbers(op.Value, &x.ids.idLimit); !ok {
+	t := store.Table(op.Key[0])
+	if t == store.QueueIDs {
+		if _, ok := store.ReadNumbers(op.Value, &x.ids.limit); !ok {
 			return store.Damage(op.Key)
 		}
 		return nil
 	}
-	f := x.family(row.Family)
-	t := store.Table(op.Key[0])
-	touched := f.forget(t, row, op.Verb == store.Delete)
-	valid := op.Verb == store.Delete || f.loadRow(t, row, op.Value, &x.paths, now, wall)
-	if valid && t == store.QueueMessages {
-		f.noteMessage(row)
+	f := x.families[k.Family]
+	if f == nil {
+		f = &mirroredFamily{index: newIndex(k.Family, x.limits, x.clock, &x.ids), expiredKeys: map[*dedup.Key]bool{}}
+		x.families[k.Family] = f
+	}
+	touched := f.forget(t, k, op.Verb == store.Delete)
+	if op.Verb != store.Delete {
+		j, valid := l.add(&f.index, t, k, op.Value)
+		if !valid {
+			return store.Damage(op.Key)
+		}
+		if j != nil {
+			x.ids.last = max(x.ids.last, j.ID, j.Position)
+			if j.State().Held() {
+				f.suspend(j)
+			}
+		}
 	}
 	if touched != nil { // a start has no empty queues without a policy
-		f.wheel.Remove(touched)
-		touched.expire(&f.family)
+		f.jobs.DropIfIdle(touched)
 	}
-	f.forgetAroused()
-	if !valid {
-		return store.Damage(op.Key)
-	}
-	x.due = min(x.due, f.wheel.Next())
+	x.endStep(f)
 	return nil
 }
 
-func (f *mirroredFamily) forgetKey(row store.Key) {
-	if k := f.keys[keyName{row.Name, row.Suffix}]; k != nil {
-		f.wheel.Remove(k)
-		delete(f.expiredKeys, k)
-		f.dropKey(k)
-	}
+// endStep follows a change of a family. Nobody waits for the jobs that have become ready.
+func (x *Mirror) endStep(f *mirroredFamily) {
+	f.jobs.TakeReadied(func(*backlog.Queue) {})
+	x.due = min(x.due, f.wheel.Next())
 }
 
 // forget removes what the index has of a row that is replaced or deleted. It returns the queue of a
-// message or a policy.
-func (f *mirroredFamily) forget(t store.Table, row store.Key, deleted bool) *queue {
-	q, known := f.queues.Get(row.Name)
-	switch {
+// job or a policy.
+func (f *mirroredFamily) forget(t store.Table, k store.Key, deleted bool) *backlog.Queue {
+	switch q := f.jobs.Queue(k.Name); {
 	case t == store.QueueKeys:
-		f.forgetKey(row)
+		delete(f.expiredKeys, f.idempotency.Forget(k.Name, k.Suffix))
 	case t == store.QueueRecords: // which is set once and deleted once
-		f.dropRecord(row.Name)
-	case t == store.QueuePolicies && known && deleted:
-		f.setPolicy(q, policy{})
+		f.records.Drop(k.Name)
+	case t == store.QueuePolicies && q != nil && deleted:
+		q.SetPolicy(rows.Policy{})
 		return q
-	case t == store.QueueMessages && known:
-		id, _ := row.Number()
-		if m := q.find(id); m != nil {
+	case t == store.QueueMessages:
+		id, _ := k.Number()
+		if j := q.Find(id); j != nil {
 			f.suspended.Delete(id)
-			f.move(m, gone)
+			f.jobs.Move(j, backlog.Gone)
 		}
 		return q
 	}
 	return nil
-}
-
-// noteMessage follows the loading of a message's row, if that is present.
-func (f *mirroredFamily) noteMessage(row store.Key) {
-	id, _ := row.Number()
-	q, known := f.queues.Get(row.Name)
-	if !known {
-		return
-	}
-	if m := q.find(id); m != nil {
-		f.domain.lastID = max(f.domain.lastID, m.id, m.position)
-		if m.state.held() {
-			f.suspend(m)
-		}
-	}
 }
 
 // Due returns when Advance has something to do, or an earlier instant.
@@ -205,69 +187,66 @@ func (x *Mirror) Advance(now clock.Instant) {
 	for _, f := range x.families {
 		for item := range f.wheel.Expired(now, math.MaxInt) {
 			switch item := item.(type) {
-			case *key:
+			case *dedup.Key:
 				f.expiredKeys[item] = true
-			case *message:
-				f.expireMessage(item, now)
-			case *review:
-				item.expire(&f.family)
+			case *backlog.Job:
+				f.expire(item, now)
+			case timer.Task:
+				item.Expire()
 			}
 		}
-		f.forgetAroused()
-		x.due = min(x.due, f.wheel.Next())
+		x.endStep(f)
 	}
 }
 
-func (f *mirroredFamily) expireMessage(m *message, now clock.Instant) {
+func (f *mirroredFamily) expire(j *backlog.Job, now clock.Instant) {
 	switch {
-	case m.state == dead:
-		f.suspend(m)
-	case m.expired(now):
-		f.move(m, delayed) // out of reach, as at a start
-		f.suspend(m)
+	case j.State() == backlog.Dead:
+		f.suspend(j)
+	case j.Expired(now):
+		f.jobs.Move(j, backlog.Delayed) // out of reach, as at a start
+		f.suspend(j)
 	default:
-		f.moveWith(m, ready, f.afterDelay(m.details))
+		f.jobs.MakeDue(j)
 	}
 }
 
-func (f *mirroredFamily) suspend(m *message) {
-	f.wheel.Remove(m)
-	f.suspended.Set(m.id, m)
+func (f *mirroredFamily) suspend(j *backlog.Job) {
+	f.wheel.Remove(j)
+	f.suspended.Set(j.ID, j)
 }
 
-// resume files what was suspended. A kept reservation gets its whole time, because its renewals
-// write nothing.
+// resume sets the timers of what was suspended. A kept reservation gets its whole time, because its
+// renewals write nothing.
 func (f *mirroredFamily) resume(now clock.Instant) {
-	for _, m := range f.suspended.Scan {
-		f.wheel.Remove(m) // a changed policy may have timed a dead letter again
-		m.at = 0
-		if m.state.held() {
-			m.at = now.Add(domain.Ms(m.holdMs))
+	for _, j := range f.suspended.Scan {
+		if j.State().Held() {
+			f.wheel.Set(j, now.Add(domain.Ms(j.HoldMs)))
+		} else {
+			f.wheel.Set(j, 0)
 		}
-		f.wheel.Add(m)
 	}
-	byName := func(a, b *key) int { return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(a.name, b.name)) }
-	for _, k := range slices.SortedFunc(maps.Keys(f.expiredKeys), byName) {
+	for _, k := range slices.SortedFunc(maps.Keys(f.expiredKeys), dedup.Compare) {
 		f.wheel.Add(k)
 	}
 }
 
-// adopt moves the index of a mirror into the domain. Its time grows with the queues and with what
-// is suspended, not with the messages.
-func (d *Domain) adopt(x *Mirror) error {
+// handOver moves the index into a domain. Its time grows with the queues and with what is suspended,
+// not with the jobs.
+func (x *Mirror) handOver(d *Domain) error {
 	now := d.Clock.Now()
 	x.Advance(now)
 	for _, number := range slices.Sorted(maps.Keys(x.families)) {
-		from, b := x.families[number], d.Mailbox(number)
+		from, f := x.families[number], d.Mailbox(number).Family
 		from.resume(now)
-		b.Do(func() {
-			b.Family.backlog = from.backlog
-			for _, q := range b.Family.queues.All {
-				q.family = b.Family
-				b.Family.emptyBucket(q)
+		f.Do(func() {
+			from.jobs.Env, from.idempotency.Limits = f.jobs.Env, f.Limits
+			f.install(from.index)
+			for _, q := range f.jobs.Queues().All {
+				q.EmptyBucket()
 			}
-			b.Family.forgetAroused()
-			b.Family.scheduleSweep()
+			x.endStep(from)
+			f.sweeper.Schedule()
 		})
 	}
 	for number, skipped := range x.skipped {

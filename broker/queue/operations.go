@@ -8,6 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -15,31 +16,28 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// operation is what an operator does to messages of a queue.
+// operation is what an operator does to jobs of a queue.
 type operation struct {
-	table  func(*queue) *messages
+	table  func(*backlog.Queue) *backlog.Jobs
 	chosen func(id uint64) bool
-	to     state // ready or gone; or completing, which cancels those that wait
+	to     backlog.State // ready or gone; or completing, which cancels those that wait
 }
-
-func deadOf(q *queue) *messages { return &q.dead }
-func allOf(q *queue) *messages  { return &q.messages }
 
 // Retry makes the chosen dead letters of a queue ready again.
 func (d *Domain) Retry(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{deadOf, chosen, ready})
+	return d.change(ctx, number, r, operation{(*backlog.Queue).DeadLetters, chosen, backlog.Ready})
 }
 
 // DropDead removes them.
 func (d *Domain) DropDead(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{deadOf, chosen, gone})
+	return d.change(ctx, number, r, operation{(*backlog.Queue).DeadLetters, chosen, backlog.Gone})
 }
 
-var purge = operation{allOf, func(uint64) bool { return true }, gone}
+var purge = operation{(*backlog.Queue).Jobs, func(uint64) bool { return true }, backlog.Gone}
 
 // PurgeAll is Purge for the admin interface.
 func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
@@ -49,7 +47,7 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 		return total, err
 	}
 	ended := make(chan error, 1)
-	b.Do(func() { b.Family.purgeRecords(r.Path(), func(_ uint64, err error) { ended <- err }) })
+	b.Do(func() { b.Family.sweeper.Purge(r.Path(), func(_ uint64, err error) { ended <- err }) })
 	select {
 	case err = <-ended:
 	case <-ctx.Done():
@@ -58,34 +56,34 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 	return total, err
 }
 
-// Purge removes the messages of a queue and then its records, and replies once that is durable
+// Purge removes the jobs of a queue and then its records, and replies once that is durable
 //
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		path, request := r.Clone().Path(), f.Hold(s, call)
 		if req.FinishedOnly {
-			f.purgeRecords(path, func(count uint64, err error) { f.answerPurge(request, count, err) })
+			f.sweeper.Purge(path, func(count uint64, err error) { answerPurge(f, request, count, err) })
 		} else {
-			f.purgeOn(&walk{operation: purge, path: path}, 0, request)
+			(&walk{operation: purge, path: path}).purge(f, 0, request)
 		}
 	})
 }
 
-// purgeOn removes the next slice, after count messages so far.
-func (f *family) purgeOn(w *walk, count uint64, request *domain.Pending) {
-	slice, more := f.step(w)
+// purge removes the next slice, after count jobs so far.
+func (w *walk) purge(f *family, count uint64, request *domain.Pending) {
+	slice, more := w.step(f)
 	count += slice.Count
 	f.Submit(nil, 0, func() {
 		if more {
-			f.purgeOn(w, count, request)
+			w.purge(f, count, request)
 			return
 		}
-		f.purgeRecords(w.path, func(_ uint64, err error) { f.answerPurge(request, count, err) })
+		f.sweeper.Purge(w.path, func(_ uint64, err error) { answerPurge(f, request, count, err) })
 	})
 }
 
-func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
+func answerPurge(f *family, request *domain.Pending, count uint64, err error) {
 	if err == nil {
 		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
 	} else if request.Take() {
@@ -94,22 +92,22 @@ func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
 	}
 }
 
-// CancelWaiting removes the chosen messages of a queue that are ready, delayed or blocked.
+// CancelWaiting removes the chosen jobs of a queue that are ready, delayed or blocked.
 func (d *Domain) CancelWaiting(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{allOf, chosen, completing})
+	return d.change(ctx, number, r, operation{(*backlog.Queue).Jobs, chosen, backlog.Completing})
 }
 
-// appliesTo reports whether the operation changes a message.
-func (o operation) appliesTo(m *message) bool {
-	if o.to == completing && !m.state.waits() {
+// appliesTo reports whether the operation changes a job.
+func (o operation) appliesTo(j *backlog.Job) bool {
+	if o.to == backlog.Completing && !j.State().Waits() {
 		return false
 	}
-	return m.state != storing && !m.erased && o.chosen(m.id)
+	return j.State() != backlog.Storing && !j.Erased() && o.chosen(j.ID)
 }
 
-// change applies an operation to the messages that a queue has now, in slices with a flush behind
+// change applies an operation to the jobs that a queue has now, in slices with an fsync behind
 // each. One runs at a time.
 func (d *Domain) change(
 	ctx context.Context, number uint32, r pattern.Route, o operation,
@@ -128,14 +126,14 @@ func (d *Domain) change(
 		return true
 	}
 	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) ([]adminapi.Changed, bool) {
-		slice, more := f.step(w)
+		slice, more := w.step(f)
 		return []adminapi.Changed{slice}, more
 	})
 	return total, cmp.Or(ended, err)
 }
 
-// walk is how far an operation has come in a queue. Removing goes from the newest message down,
-// because it would otherwise unblock the jobs of a line. Requeueing goes up, after a first pass
+// walk is how far an operation has come in a queue. Removing goes from the newest job down,
+// because it would otherwise unblock the jobs of a group. Requeueing goes up, after a first pass
 // down if there are unique keys.
 type walk struct {
 	operation
@@ -146,26 +144,26 @@ type walk struct {
 	newest    map[string]uint64 // the chosen dead letter of each unique key
 }
 
-// next returns the messages of the next slice to which the operation applies.
-func (w *walk) next(q *queue) (slice []*message, more bool) {
+// next returns the jobs of the next slice to which the operation applies.
+func (w *walk) next(q *backlog.Queue) (slice []*backlog.Job, more bool) {
 	seen := 0
-	visit := func(id uint64, m *message) bool {
+	visit := func(id uint64, j *backlog.Job) bool {
 		more = w.low <= id && id <= w.high
 		if !more || seen == bounds.StorageSliceMax {
 			return false
 		}
 		seen, more = seen+1, false
-		if w.to == ready && !w.surveying {
+		if w.to == backlog.Ready && !w.surveying {
 			w.low = id + 1
 		} else {
 			w.high = id - 1
 		}
-		if w.appliesTo(m) {
-			slice = append(slice, m)
+		if w.appliesTo(j) {
+			slice = append(slice, j)
 		}
 		return true
 	}
-	if w.to == ready && !w.surveying {
+	if w.to == backlog.Ready && !w.surveying {
 		w.table(q).Ascend(w.low, visit)
 	} else {
 		w.table(q).Descend(w.high, visit)
@@ -173,42 +171,39 @@ func (w *walk) next(q *queue) (slice []*message, more bool) {
 	return slice, more
 }
 
-// step applies an operation to the next slice of messages.
-func (f *family) step(w *walk) (changed adminapi.Changed, more bool) {
-	q, known := f.queues.Get(w.path)
-	if !known {
+// step applies an operation to the next slice of jobs.
+func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
+	q := f.jobs.Queue(w.path)
+	if q == nil {
 		return changed, false
 	}
 	if w.top == 0 {
 		w.top, _, _ = w.table(q).Max()
-		w.high, w.surveying, w.newest = w.top, w.to == ready && q.lines != nil && w.top > 0, map[string]uint64{}
+		w.high, w.surveying, w.newest = w.top, w.to == backlog.Ready && q.HasChains() && w.top > 0, map[string]uint64{}
 	}
 	slice, more := w.next(q)
 	switch {
 	case w.surveying:
 		w.survey(slice, more)
 		return changed, true
-	case w.to == ready:
+	case w.to == backlog.Ready:
 		chosen := len(slice)
-		slice = slices.DeleteFunc(slice, func(m *message) bool {
-			return w.newest[m.more().unique] > m.id || !m.startReviving()
-		})
+		slice = w.revive(f, slice)
 		changed.Skipped = uint64(chosen - len(slice))
-		f.revive(slice)
 	default:
-		f.discard(slice, w.to == completing)
+		discard(f, slice, w.to == backlog.Completing)
 	}
-	for _, m := range slice {
-		changed.Count, changed.Bytes = changed.Count+1, changed.Bytes+m.bodySize()
+	for _, j := range slice {
+		changed.Count, changed.Bytes = changed.Count+1, changed.Bytes+j.BodySize()
 	}
 	return changed, more
 }
 
-// survey notes the newest dead letter of each key, which has the latest version of the work.
-func (w *walk) survey(slice []*message, more bool) {
-	for _, m := range slice {
-		if key := m.more().unique; key != "" {
-			w.newest[key] = max(w.newest[key], m.id)
+// survey notes the newest dead letter of each unique key, which has the latest version of the work.
+func (w *walk) survey(slice []*backlog.Job, more bool) {
+	for _, j := range slice {
+		if key := j.Extras().Unique; key != "" {
+			w.newest[key] = max(w.newest[key], j.ID)
 		}
 	}
 	if !more {
@@ -216,71 +211,45 @@ func (w *walk) survey(slice []*message, more bool) {
 	}
 }
 
-// startReviving takes the unique key of a dead letter, and reports false if another job has it
-//
-func (m *message) startReviving() bool {
-	if len(m.queue.owners(m.more().unique)) > 0 {
-		return false
-	}
-	m.queue.takeKey(m)
-	m.reviving = true
-	return true
-}
-
-// revive makes dead letters ready. Until that is flushed they are what they were (ST-04).
-func (f *family) revive(slice []*message) {
+// revive makes dead letters ready, and returns them without those that it skips for their unique keys.
+func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
 	var batch store.Batch
-	for _, m := range slice {
-		m.save(&batch, ready, m.revived())
-	}
+	slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool {
+		return w.newest[j.Extras().Unique] > j.ID || !j.StartRevival(&batch)
+	})
 	f.Submit(batch, 0, func() {
-		for _, m := range slice {
-			m.reviving = false
-			if m.state == dead { // unless a late success or a replace has overtaken the operator
-				f.release(m, m.revived())
-			}
+		for _, j := range slice {
+			f.jobs.Revive(j)
 		}
 		f.announce()
 	})
+	return slice
 }
 
-// discard removes messages. A cancelled one leaves a record, and is hidden at once, so that no
+// discard removes jobs. A cancelled one leaves a record, and is hidden at once, so that no
 // worker starts a job that counts as cancelled. So is one that holds up or is awaited by others.
-// The rest are what they were until the flush (ST-04).
-func (f *family) discard(slice []*message, cancel bool) {
+// The rest are what they were until the fsync (ST-04).
+func discard(f *family, slice []*backlog.Job, cancel bool) {
 	var batch store.Batch
 	var hidden []removal
-	var shown []*message
-	for _, m := range slice {
-		if cancel || m.excludesOthers() || f.awaited(m) {
-			hidden = append(hidden, f.remove(&batch, m, ending{state: wire.QueueJobStateCancelled, forget: !cancel}))
+	var shown []*backlog.Job
+	for _, j := range slice {
+		if cancel || j.Exclusive() || f.waiters.await(j) {
+			hidden = append(hidden, remove(f, &batch, j, ending{state: wire.QueueJobStateCancelled, forget: !cancel}))
 		} else {
-			m.erase(&batch, false)
-			shown = append(shown, m)
+			j.Erase(&batch, false)
+			shown = append(shown, j)
 		}
 	}
 	f.Submit(batch, 0, func() {
 		for _, x := range hidden {
-			f.publishRemoval(x)
+			x.publish(f)
 		}
-		for _, m := range shown {
-			if m.state < completing { // unless a late success has overtaken the operator
-				f.move(m, gone)
+		for _, j := range shown {
+			if !j.State().Removed() { // unless a late success has overtaken the operator
+				f.jobs.Move(j, backlog.Gone)
 			}
 		}
 		f.announce()
 	})
-}
-
-// revived returns the details of a requeued dead letter: at its original position, without
-// attempts, losses and lifetime.
-func (d *details) revived() *details {
-	next := details{
-		delayMs: d.delayMs, maxAttempts: d.maxAttempts, priority: d.priority, headerBytes: d.headerBytes,
-		reasonBytes: d.reasonBytes, cause: d.cause, largeBody: d.largeBody, attached: d.attached,
-	}
-	x := *d.more()
-	x.deadMs, x.turn = 0, 0
-	next.setExtras(x)
-	return share(next)
 }

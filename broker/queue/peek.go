@@ -6,37 +6,39 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// The bytes that a page has for messages, and those of a message beside its strings and body.
+// The bytes that a page has for jobs, and those of a job beside its strings and body.
 var (
 	pageRoom  = bounds.ReplyValueMax - len(domain.Encode(&wire.QueuePeekReply{HasNext: true}))
 	infoFrame = len(domain.Encode(&wire.QueueMessageInfo{}))
 )
 
-// Peek replies with one page of a queue's messages in the order of their ids.
+// Peek replies with one page of a queue's jobs in the order of their ids.
 func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePeekRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		q, known := f.queues.Get(r.Path())
-		if !known || req.After == math.MaxUint64 {
+		q := f.jobs.Queue(r.Path())
+		if q == nil || req.After == math.MaxUint64 {
 			s.Reply(call, domain.Encode(&wire.QueuePeekReply{}))
 			return
 		}
 		answer := func(call peer.Call) {
 			var p page
-			f.Do(func() { p = q.page(&req) })
-			if reply, corrupt := p.read(); corrupt != nil {
+			f.Do(func() { p = pageOf(q, &req) })
+			if reply, corrupt := p.read(f); corrupt != nil {
 				f.ReplyCorrupt(s, call, corrupt.name())
 			} else {
 				s.Reply(call, reply)
 			}
 		}
-		if q.changing() || q.counts[stub] > 0 { // they may be this session's (ST-04)
+		if q.Changing() || q.Count(backlog.Stub) > 0 { // they may be this session's (ST-04)
 			f.AfterFlush(s, call, answer)
 		} else {
 			f.Then(func() { answer(call) })
@@ -44,53 +46,52 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	})
 }
 
-// page is a moment of some messages, without what the store has of them.
+// page is a moment of some jobs, without what the store has of them.
 type page struct {
 	items []pageItem
 	next  uint64 // the last id that was looked at, if more follow
 }
 
 type pageItem struct {
-	message *message
-	details *details
-	info    wire.QueueMessageInfo
+	snapshot
+	info wire.QueueMessageInfo
 }
 
-// page looks at no more than a slice of messages.
-func (q *queue) page(req *wire.QueuePeekRequestView) (p page) {
-	table, most := &q.messages, bounds.QueueBatchMax
+// pageOf looks at no more than a slice of jobs.
+func pageOf(q *backlog.Queue, req *wire.QueuePeekRequestView) (p page) {
+	table, most := q.Jobs(), bounds.QueueBatchMax
 	if req.HasState && req.State == wire.QueueMessageStateDead {
-		table = &q.dead
+		table = q.DeadLetters()
 	}
 	if req.HasPageSize {
 		most = int(req.PageSize)
 	}
 	seen, last := 0, req.After
-	table.Ascend(req.After+1, func(id uint64, m *message) bool {
+	table.Ascend(req.After+1, func(id uint64, j *backlog.Job) bool {
 		if seen == bounds.StorageSliceMax || len(p.items) == most {
 			p.next = last
 			return false
 		}
 		seen++
 		last = id
-		if info := m.info(); m.state != storing && m.state != stub && (!req.HasState || info.State == req.State) {
-			p.items = append(p.items, pageItem{m, m.details, info})
+		if info := infoOf(j); j.State() != backlog.Storing && j.State() != backlog.Stub && (!req.HasState || info.State == req.State) {
+			p.items = append(p.items, pageItem{snapshot{j, j.Details}, info})
 		}
 		return true
 	})
 	return p
 }
 
-func (m *message) info() wire.QueueMessageInfo {
-	info := wire.QueueMessageInfo{ID: m.id, Attempts: m.attempts, SentAt: uint64(m.sentMs(m.dueMs)), Size: uint32(m.bodySize())}
-	switch m.state {
-	case ready:
+func infoOf(j *backlog.Job) wire.QueueMessageInfo {
+	info := wire.QueueMessageInfo{ID: j.ID, Attempts: j.Attempts, SentAt: uint64(j.SentMs()), Size: uint32(j.BodySize())}
+	switch j.State() {
+	case backlog.Ready:
 		info.State = wire.QueueMessageStateReady
-	case delayed:
-		info.State, info.ReadyAt, info.HasReadyAt = wire.QueueMessageStateDelayed, uint64(m.lastDueMs()), true
-	case blocked: // released clients know no such state
+	case backlog.Delayed:
+		info.State, info.ReadyAt, info.HasReadyAt = wire.QueueMessageStateDelayed, uint64(j.LastDueMs()), true
+	case backlog.Blocked: // released clients know no such state
 		info.State = wire.QueueMessageStateDelayed
-	case dead:
+	case backlog.Dead:
 		info.State = wire.QueueMessageStateDead
 	default:
 		info.State = wire.QueueMessageStateReserved
@@ -100,30 +101,30 @@ func (m *message) info() wire.QueueMessageInfo {
 
 // read returns the reply, without the lock. A body that fits no reply is left out and fills its page,
 // so that a page never reads much more than it returns. A corrupt dead letter is listed without
-// body and headers. A page ends in front of any other corrupt message, or fails if it begins there.
-func (p page) read() (value []byte, corrupt *message) {
+// body and headers. A page ends in front of any other corrupt job, or fails if it begins there.
+func (p page) read(f *family) (value []byte, corrupt *snapshot) {
 	reply, room := wire.QueuePeekReply{Next: p.next}, pageRoom
 	for i, item := range p.items {
-		c, found, err := item.message.read(item.details, false)
+		c, found, err := item.read(f, false)
 		if err != nil && item.info.State != wire.QueueMessageStateDead {
 			if i == 0 {
-				return nil, item.message
+				return nil, &item.snapshot
 			}
 			reply.Next = p.items[i-1].info.ID
 			break
 		}
 		if err != nil {
-			c.reason = unreadable.String()
+			c.reason = rows.Unreadable.String()
 		} else if !found {
 			continue
 		}
 		info := item.info
 		info.Headers, info.LastError = c.headers, c.reason
-		size := infoFrame + int(item.details.headerBytes) + len(c.reason) + lengthBytes + len(c.body)
+		size := infoFrame + int(item.details.HeaderBytes) + len(c.reason) + lengthBytes + len(c.body)
 		if info.HasReadyAt {
 			size += 8
 		}
-		if size <= pageRoom && found && item.details.largeBody == 0 {
+		if size <= pageRoom && found && item.details.LargeBody == 0 {
 			info.Body, info.HasBody = c.body, true
 		}
 		room -= min(size, pageRoom)
@@ -137,34 +138,32 @@ func (p page) read() (value []byte, corrupt *message) {
 	return domain.Encode(&reply), nil
 }
 
-// ReadBody replies with the body of a message in any state.
+// ReadBody replies with the body of a job in any state.
 func (d *Domain) ReadBody(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueReadBodyRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
-		m := f.present(s, call, r, req.MessageID)
-		if m == nil {
-			return
+		if j := f.present(s, call, r, req.MessageID); j != nil {
+			x := snapshot{j, j.Details}
+			f.Then(func() { answerBody(f, s, call, x) })
 		}
-		history := m.details
-		f.Then(func() { f.answerBody(s, call, m, history) })
 	})
 }
 
 // answerBody runs without the lock.
-func (f *family) answerBody(s peer.Session, call peer.Call, m *message, d *details) {
+func answerBody(f *family, s peer.Session, call peer.Call, x snapshot) {
 	var files store.Files
-	value, found, err := m.body(false)
+	value, found, err := x.body(f, false)
 	if found {
-		files, found, err = m.files(d)
+		files, found, err = x.files(f)
 	}
 	switch files, fetchable := f.FilesFor(s, files); {
 	case err != nil:
-		f.ReplyCorrupt(s, call, m.name())
+		f.ReplyCorrupt(s, call, x.name())
 	case !found:
-		f.notFound(s, call)
+		f.notFound(s, call, false)
 	case !fetchable:
 		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	default:
 		list := domain.ListFiles[wire.QueueFile](nil, 0, files)
-		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:m.size], Files: list, HasFiles: files.Any()}))
+		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:x.job.Size], Files: list, HasFiles: files.Any()}))
 	}
 }

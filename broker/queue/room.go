@@ -3,8 +3,10 @@ package queue
 import (
 	"fmt"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // growth is what a request adds to a queue (depth, bytes) and to its family (index, queues).
@@ -23,63 +25,119 @@ func (g growth) less(h growth) growth {
 	return g.plus(growth{depth: -h.depth, bytes: -h.bytes, index: -h.index})
 }
 
-func (m *message) growth() growth { return growth{depth: 1, bytes: m.charge(), index: m.indexCharge()} }
-
-func (j *Job) growth() growth {
-	return growth{depth: 1, bytes: int64(len(j.value)) + bounds.QueueMessageOverhead, index: j.options.indexCharge()}
+func growthOf(j *backlog.Job) growth {
+	return growth{depth: 1, bytes: j.Charge(), index: backlog.IndexCharge(j.Details)}
 }
 
-// growthBy returns the growth by jobs. With first, it includes the queue itself if that is new.
-func (f *family) growthBy(r pattern.Route, jobs []Job, first bool, plan *keyPlan) (g growth) {
-	if _, known := f.queues.Get(r.Path()); first && !known {
-		g.index, g.queues = queueCharge(r), 1
+func (j *Job) growth() growth {
+	return growth{depth: 1, bytes: j.Bytes(), index: backlog.IndexCharge(&j.options)}
+}
+
+// plan follows the jobs of a request as writeSend will, and changes nothing.
+type plan struct {
+	completed  map[*backlog.Job]bool    // by the same commit
+	uniqueKeys map[[2]string]plannedKey // by path and name
+	duplicates int64
+	canControl bool // Domain.CanControl has said so
+}
+
+type plannedKey struct {
+	taken       bool
+	replaceable growth // of the jobs that replace would cancel
+}
+
+// add returns the growth by the next jobs. With first, it includes the queue itself if that is new.
+func (p *plan) add(f *family, r pattern.Route, jobs []Job, first bool) (g growth) {
+	q := f.jobs.Queue(r.Path())
+	if first && q == nil {
+		g.index, g.queues = backlog.QueueCharge(r), 1
 	}
 	for i := range jobs {
-		if job := &jobs[i]; job.options.more().unique == "" {
+		if job := &jobs[i]; job.options.Extras().Unique == "" {
 			g = g.plus(job.growth())
 		} else {
-			g = g.plus(plan.growthBy(f, r, job))
+			g = g.plus(p.addUnique(q, r.Path(), job))
 		}
 	}
 	return g
 }
 
-// depth returns how many messages count for queue_depth_max.
-func (q *queue) depth() int64 {
-	return int64(q.messages.Len()) - int64(q.counts[completing]+q.counts[stub])
+// addUnique is add for one job with a unique key. q is nil if it is new.
+func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
+	name := [2]string{path, job.options.Extras().Unique}
+	k, planned := p.uniqueKeys[name]
+	for _, j := range q.Owners(name[1]) {
+		if !planned && !p.completed[j] {
+			k.taken = true
+			if j.State() != backlog.Reserved {
+				k.replaceable = k.replaceable.plus(growthOf(j))
+			}
+		}
+	}
+	if k.taken && !job.replace {
+		p.duplicates++
+		return growth{unique: true}
+	}
+	if p.uniqueKeys == nil {
+		p.uniqueKeys = map[[2]string]plannedKey{}
+	}
+	own := job.growth()
+	own.unique = true
+	p.uniqueKeys[name] = plannedKey{true, own}
+	return own.less(k.replaceable)
 }
 
-// full returns why there is no room for a growth, or the empty string (Q-16, Q-24). Clients rely on
-// the limit's name coming first.
-func (f *family) full(r pattern.Route, g growth) (reason string) {
+// checkOptions rejects a job whose options the family cannot store, or not at this time.
+func (p *plan) checkOptions(f *family, j *Job) *domain.Rejection {
+	if !j.controlled() {
+		return nil
+	}
+	p.canControl = p.canControl || f.domain.CanControl()
+	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
+	case !p.canControl:
+		return reject(wire.CodeQueueFull, TextOldFormat)
+	case ahead/1000 > longest:
+		return reject(wire.CodeQueueBadRequest, fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest))
+	case j.options.LifetimeMs > 0 && j.options.LifetimeMs <= ahead:
+		return reject(wire.CodeQueueBadRequest, "expires_after counts from sending, and must end after run_at")
+	}
+	return nil
+}
+
+func reject(code wire.Code, text string) *domain.Rejection {
+	return &domain.Rejection{Code: code, Text: text}
+}
+
+// check rejects a growth for which there is no room (Q-16, Q-24). Clients rely on the limit's name
+// coming first.
+func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 	var deadLetters uint64
 	var depth, bytes int64
-	if q, known := f.queues.Get(r.Path()); known {
-		depth, bytes, deadLetters = q.depth(), q.bytes, q.counts[dead]
+	if q := f.jobs.Queue(r.Path()); q != nil {
+		depth, bytes, deadLetters = q.Depth(), q.Stats().Bytes, q.Count(backlog.Dead)
 	}
 	exceeds := func(used, added, limit int64) bool { return used+added > limit && (added > 0 || !g.unique) }
 	switch {
-	case g.queues > 0 && int64(f.queues.Len())+g.queues > f.Limits.QueuesPerFamilyMax:
-		return "queues_per_family_max is reached"
+	case g.queues > 0 && int64(f.jobs.Queues().Len())+g.queues > f.Limits.QueuesPerFamilyMax:
+		return reject(wire.CodeQueueFull, "queues_per_family_max is reached")
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
-		return "queue_depth_max is reached" + deadLetterHint("queue", deadLetters)
+		return full("queue_depth_max", "queue", deadLetters)
 	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
-		return "queue_bytes_max is reached" + deadLetterHint("queue", deadLetters)
-	case exceeds(f.indexBytes, g.index, f.Limits.QueueIndexBytesMax):
-		return "queue_index_bytes_max is reached" + deadLetterHint("family", f.counts[dead])
+		return full("queue_bytes_max", "queue", deadLetters)
+	case exceeds(f.indexBytes(), g.index, f.Limits.QueueIndexBytesMax):
+		return full("queue_index_bytes_max", "family", f.jobs.Totals().Jobs[backlog.Dead])
 	}
-	return ""
+	return nil
 }
 
-// deadLetterHint points to the dead letters of a full queue or family, because no worker frees
-// their room.
-func deadLetterHint(scope string, n uint64) string {
-	if n == 0 {
-		return ""
-	}
-	noun := "dead letters"
-	if n == 1 {
+// full points to the dead letters of a full queue or family, because no worker frees their room.
+func full(limit, scope string, deadLetters uint64) *domain.Rejection {
+	text, noun := limit+" is reached", "dead letters"
+	if deadLetters == 1 {
 		noun = "dead letter"
 	}
-	return fmt.Sprintf(`; the %s holds %d %s, which "fitz queue dead drop" deletes`, scope, n, noun)
+	if deadLetters > 0 {
+		text += fmt.Sprintf(`; the %s holds %d %s, which "fitz queue dead drop" deletes`, scope, deadLetters, noun)
+	}
+	return reject(wire.CodeQueueFull, text)
 }

@@ -4,24 +4,24 @@ import (
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 )
 
-// lostAndFound is the queue whose dead letters are the bodies of messages that have lost their rows.
+// lostAndFound is the queue whose dead letters are the bodies of jobs that have lost their rows.
 const lostAndFound = "lost/and/found"
 
 // Salvage repairs the queues of a salvaged copy (ST-16).
 func Salvage(r *store.Repair) {
 	s := salvage{Repair: r, kept: map[familyID]keptJob{}}
-	r.Each(store.QueueMessages, s.message)
+	r.Each(store.QueueMessages, s.job)
 	r.Each(store.QueueBodies, s.body)
 	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
 	r.Each(store.QueueRecords, s.record)
 	r.Each(store.QueuePolicies, func(k store.Key, value []byte) {
-		if _, ok := decodePolicy(k, value); !ok {
+		if _, ok := rows.DecodePolicy(k, value); !ok {
 			r.Discard(store.QueuePolicies, k)
 		}
 	})
@@ -31,9 +31,8 @@ func Salvage(r *store.Repair) {
 		}
 	})
 	r.Each(store.QueueKeys, func(k store.Key, value []byte) {
-		_, valid := domain.RouteOf(&route.Queue, k.Name)
-		if _, sent, _, ok := decodeKey(k, value); ok && valid {
-			s.highestID = max(s.highestID, sent.firstID)
+		if sent, ok := rows.DecodeIdempotency(k, value); ok && rows.ValidPath(k.Name) {
+			s.highestID = max(s.highestID, sent.FirstID)
 		} else {
 			r.Discard(store.QueueKeys, k)
 		}
@@ -55,46 +54,40 @@ type salvage struct {
 	highestID uint64
 }
 
-// keptJob is a message or record that stays. The zero value is none.
+// keptJob is a job or record that stays. The zero value is none.
 type keptJob struct{ present, hasReason bool }
 
-// detachedQueue returns as much of a queue as the keys of its messages need.
-func detachedQueue(number uint32, r pattern.Route) *queue {
-	return &queue{route: r, family: &family{Base: domain.Base{Number: number}}}
-}
-
-// message keeps a message if it has its body and its files.
-func (s *salvage) message(k store.Key, value []byte) {
-	m, ok := decode(k, value)
+// job keeps a job if it has its body and its files.
+func (s *salvage) job(k store.Key, value []byte) {
+	j, ok := rows.DecodeJob(k, value)
 	r, valid := domain.RouteOf(&route.Queue, k.Name)
-	if !ok || !valid || s.kept[familyID{k.Family, m.id}].present {
+	if !ok || !valid || s.kept[familyID{k.Family, j.ID}].present {
 		s.Discard(store.QueueMessages, k)
 		return
 	}
-	m.queue, s.highestID = detachedQueue(k.Family, r), max(s.highestID, m.id, m.position)
-	if m.state == stub {
+	s.highestID = max(s.highestID, j.ID, j.Position)
+	if j.Stub {
 		return
 	}
 	var batch store.Batch
-	body, found := s.Get(m.bodyKey())
-	found = found && m.matches(domain.SalvagedFiles(s.Repair, m.bodyKey()))
-	if _, headers, whole := splitBody(body, m.size, m.headerBytes); !found || !whole || checkHeaders(headers) != nil {
-		s.Lost(k.Family, "%q message %d", r.Text(), m.id)
-		m.erase(&batch, false)
+	body, found := s.Get(rows.BodyKey(k.Family, j.ID))
+	found = found && j.Announces(domain.SalvagedFiles(s.Repair, rows.BodyKey(k.Family, j.ID)))
+	if _, headers, whole := rows.SplitBody(body, j.Size, j.HeaderBytes); !found || !whole || checkHeaders(headers) != nil {
+		s.Lost(k.Family, "%q message %d", r.Text(), j.ID)
+		j.Erase(&batch, j.ReasonBytes > 0)
 		s.Change(batch...)
 		return
 	}
-	d := *m.details
-	if reason, _ := s.Get(m.reasonKey()); d.reasonBytes > 0 && (len(reason) != int(d.reasonBytes) || !utf8.Valid(reason)) {
-		s.Lost(k.Family, "the last error of %q message %d", r.Text(), m.id)
-		d.reasonBytes = 0
-		m.save(&batch, m.state, &d)
+	if s.lostReason(k, j.ID, j.ReasonBytes) {
+		j.ReasonBytes = 0 // its details are its own, since they have a reason
+		j.Save(&batch)
+		batch.Delete(rows.ReasonKey(k.Family, j.ID))
 		s.Change(batch...)
 	}
-	s.kept[familyID{k.Family, m.id}] = keptJob{true, d.reasonBytes > 0}
+	s.kept[familyID{k.Family, j.ID}] = keptJob{true, j.ReasonBytes > 0}
 }
 
-// body makes a dead letter of a body without a message. Its headers cannot be told from it, and stay at its end.
+// body makes a dead letter of a body without a job. Its headers cannot be told from it, and stay at its end.
 func (s *salvage) body(k store.Key, value []byte) {
 	id, _ := k.Number()
 	r, _ := domain.RouteOf(&route.Queue, lostAndFound)
@@ -107,15 +100,17 @@ func (s *salvage) body(k store.Key, value []byte) {
 		s.Delete(store.QueueBodies, k)
 	default:
 		s.Lost(k.Family, "the queue of message %d; its body is a dead letter of %s", id, r.Text())
-		m := &message{details: noDetails, queue: detachedQueue(k.Family, r), id: id, size: uint16(len(value)), dueMs: s.Time.UnixMilli()}
-		var batch store.Batch
-		d := details{cause: unreadable}
-		d.noteFiles(domain.SalvagedFiles(s.Repair, m.bodyKey()))
-		if d.largeBody > 0 { // the row has only the headers
-			m.size = 0
-			batch.Set(m.bodyKey(), nil)
+		j := rows.Job{
+			Details: &rows.Details{Cause: rows.Unreadable}, Family: k.Family, Path: lostAndFound, ID: id,
+			Size: uint16(len(value)), DueMs: s.Time.UnixMilli(), State: rows.Dead,
 		}
-		m.save(&batch, dead, &d)
+		var batch store.Batch
+		j.NoteFiles(domain.SalvagedFiles(s.Repair, rows.BodyKey(k.Family, j.ID)))
+		if j.LargeBody > 0 { // the row has only the headers
+			j.Size = 0
+			batch.Set(rows.BodyKey(k.Family, j.ID), nil)
+		}
+		j.Save(&batch)
 		s.Change(batch...)
 		s.kept[familyID{k.Family, id}], s.highestID = keptJob{present: true}, max(s.highestID, id)
 	}
@@ -123,18 +118,26 @@ func (s *salvage) body(k store.Key, value []byte) {
 
 // record keeps a record unless its job is back, and rebuilds its expiry entry.
 func (s *salvage) record(k store.Key, value []byte) {
-	r, ok := decodeRecord(k, value)
+	r, ok := rows.DecodeRecord(k, value)
 	if !ok || s.kept[familyID{k.Family, r.ID}].present {
 		s.Discard(store.QueueRecords, k)
 		return
 	}
-	reason, _ := s.Get(store.QueueReasons.At(k.Family, "", r.ID))
-	if r.reasonBytes > 0 && (len(reason) != int(r.reasonBytes) || !utf8.Valid(reason)) {
-		s.Lost(k.Family, "the last error of %q message %d", "queue://"+k.Name, r.ID)
-		r.reasonBytes = 0
+	if s.lostReason(k, r.ID, r.ReasonBytes) {
+		r.ReasonBytes = 0
 	}
 	var batch store.Batch
-	r.save(&batch, k.Family, k.Name)
+	r.Save(&batch, k.Family, k.Name)
 	s.Change(batch...)
-	s.kept[familyID{k.Family, r.ID}], s.highestID = keptJob{true, r.reasonBytes > 0}, max(s.highestID, r.ID)
+	s.kept[familyID{k.Family, r.ID}], s.highestID = keptJob{true, r.ReasonBytes > 0}, max(s.highestID, r.ID)
+}
+
+// lostReason reports whether the reason that a job or a record announces is gone, and notes that.
+func (s *salvage) lostReason(k store.Key, id uint64, size uint16) bool {
+	reason, _ := s.Get(rows.ReasonKey(k.Family, id))
+	lost := size > 0 && (len(reason) != int(size) || !utf8.Valid(reason))
+	if lost {
+		s.Lost(k.Family, "the last error of %q message %d", "queue://"+k.Name, id)
+	}
+	return lost
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Sending has three steps: check changes nothing, apply cannot fail and fills a batch in the same
-// critical section, and publish makes the messages visible once that batch is durable.
-
-// Enqueue stores a message and replies once it is durable.
+// Enqueue stores a job and replies once it is durable.
 func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueRequestView) {
 	job, jobErr := NewJob(r, wire.QueueEntry{
 		Body: req.Body, Delay: req.Delay, Headers: req.Headers.Owned(), MaxAttempts: req.MaxAttempts, ExpiresAfter: req.ExpiresAfter,
@@ -26,7 +26,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		KeepFinished: req.KeepFinished, HasKeepFinished: req.HasKeepFinished, RunAt: req.RunAt, HasRunAt: req.HasRunAt,
 		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction,
 	})
-	key, err := parseKey(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
+	key, err := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
 	if jobErr != nil {
 		err = jobErr
 	}
@@ -34,15 +34,15 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
 		return
 	}
-	d.send(s, call, r, []Job{job}, req.Files, key, d.syncWithin(req.Buffered))
+	d.send(s, call, r, []Job{job}, req.Files, key, syncWithin(d.Limits, req.Buffered))
 }
 
-// EnqueueBatch is Enqueue for several messages, which are stored all or none.
+// EnqueueBatch is Enqueue for several jobs, which are stored all or none.
 func (d *Domain) EnqueueBatch(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueBatchRequestView) {
 	var jobs []Job
-	key, err := parseKey(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
+	key, err := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
 	if err == nil && req.HasUpload {
-		d.sendUploaded(s, call, r, req, key)
+		sendUploaded(d, s, call, r, req, key)
 		return
 	}
 	if err == nil {
@@ -52,7 +52,7 @@ func (d *Domain) EnqueueBatch(s peer.Session, call peer.Call, r pattern.Route, r
 		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
 		return
 	}
-	d.send(s, call, r, jobs, req.Files, key, d.syncWithin(req.Buffered))
+	d.send(s, call, r, jobs, req.Files, key, syncWithin(d.Limits, req.Buffered))
 }
 
 // appendJobs adds at least one entry to the jobs of a batch.
@@ -78,23 +78,16 @@ func appendJobs(jobs []Job, r pattern.Route, entries wire.QueueEntryList) ([]Job
 	return jobs, nil
 }
 
-func valueBytes(jobs []Job) (n int) {
-	for i := range jobs {
-		n += len(jobs[i].value)
-	}
-	return n
-}
-
-// syncWithin returns how long after its reply a message may still be unsynced.
-func (d *Domain) syncWithin(buffered bool) time.Duration {
+// syncWithin returns how long after its reply a job may still be unsynced.
+func syncWithin(limits *bounds.Limits, buffered bool) time.Duration {
 	if buffered {
 		return store.Buffered
 	}
-	return domain.Ms(d.Limits.QueueLossWindowMs)
+	return domain.Ms(limits.QueueLossWindowMs)
 }
 
 // send executes an ENQUEUE or ENQUEUE_BATCH.
-func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key keyUse, within time.Duration) {
+func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key dedup.Use, within time.Duration) {
 	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(SendAccess(true), r) {
 		d.ReplyDispatchError(s, call, wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return
@@ -109,202 +102,178 @@ func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Jo
 		d.ReplyDispatchError(s, call, code, text)
 		return
 	}
-	d.Execute(s, call, store.Adding, len(r.Text())+valueBytes(jobs), func(f *family, now clock.Instant) {
+	bytes := len(r.Text())
+	for i := range jobs {
+		bytes += len(jobs[i].value)
+	}
+	d.Execute(s, call, store.Adding, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		switch v := f.check(r, jobs, key); {
-		case v.code != 0:
-			f.ReplyError(s, call, v.code, v.text)
-		case v.duplicate:
-			f.answerDuplicate(s, call, v, within)
-		default: // only now, because the files of a duplicate may have gone with its original
-			hold, ok := f.HoldFiles(s, call, files...)
-			if !ok {
-				return
-			}
-			defer hold.Release()
-			batch := make(store.Batch, 0, 2*len(jobs))
-			sent := f.apply(&batch, r, jobs, key)
-			f.submitSent(batch, within, sent, f.client(s), f.Hold(s, call))
+		v := checkIdempotency(f, r, key)
+		if v.Resent { // even if the queue is full
+			answerResend(f, f.Hold(s, call), v.Receipt, within)
+			return
 		}
+		if rejection := checkSend(f, r, jobs, v); rejection != nil {
+			f.ReplyError(s, call, rejection.Code, rejection.Text)
+			return
+		}
+		hold, ok := f.HoldFiles(s, call, files...) // only now, because those of a resend may have gone with its original
+		if !ok {
+			return
+		}
+		defer hold.Release()
+		batch := make(store.Batch, 0, 2*len(jobs))
+		sent, w, request := writeSend(f, &batch, r, jobs, key), f.workers.Worker(s), f.Hold(s, call)
+		w.BeginSend(sent.last)
+		f.Submit(batch, within, func() {
+			answerSend(request, sent.Receipt, false)
+			sent.publish(f)
+			f.announce()
+			w.EndSend(sent.last)
+		})
 	})
 }
 
-// answerDuplicate replies to a repeated request, no earlier than to its original.
-func (f *family) answerDuplicate(s peer.Session, call peer.Call, v verdict, within time.Duration) {
+// answerResend replies to a repeated request, no earlier than to its original.
+func answerResend(f *family, request *domain.Pending, original rows.Receipt, within time.Duration) {
 	f.domain.metrics.DuplicatesTotal.Inc()
-	request, original := f.Hold(s, call), v.receipt
-	f.Submit(nil, within, func() { original.answer(request, true) })
+	f.Submit(nil, within, func() { answerSend(request, original, true) })
 }
 
-func (f *family) submitSent(batch store.Batch, within time.Duration, sent sent, c *client, request *domain.Pending) {
-	if sent.last != nil {
-		c.storing[sent.queue] = sent.last
-	}
-	f.Submit(batch, within, func() {
-		sent.answer(request, false)
-		f.publish(sent)
-		f.announce()
-		if c.storing[sent.queue] == sent.last {
-			delete(c.storing, sent.queue)
-		}
-		f.advance(c)
-	})
-}
-
-// receipt has the ids of a request's jobs. They are consecutive, except for those of duplicates.
-type receipt struct {
-	firstID    uint64
-	duplicates []wire.QueueDuplicate
-}
-
-// onlyID returns the id of a request's only job, or that of the job which it duplicates.
-func (r receipt) onlyID() uint64 {
-	if len(r.duplicates) > 0 && r.duplicates[0].Entry == 0 {
-		return r.duplicates[0].MessageID
-	}
-	return r.firstID
-}
-
-// answer replies to a send. With resent, its idempotency key was already used. A released client
+// answerSend replies to a send. With resent, its idempotency key was already used. A released client
 // cannot decode the fields of job control.
-func (r receipt) answer(request *domain.Pending, resent bool) {
-	taken := len(r.duplicates) > 0
+func answerSend(request *domain.Pending, r rows.Receipt, resent bool) {
+	taken := len(r.Duplicates) > 0
 	shown := (resent || taken) && request.Session.Wants(wire.CapJobControl)
 	if request.Call.Type == wire.TypeQueueEnqueue {
-		request.Reply(domain.Encode(&wire.QueueEnqueueReply{
-			MessageID: r.onlyID(), Duplicate: true, HasDuplicate: shown,
-		}))
+		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: r.OnlyID(), Duplicate: true, HasDuplicate: shown}))
 	} else {
 		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{
-			FirstID: r.firstID, Duplicate: resent, Duplicates: r.duplicates, HasDuplicates: shown && taken,
+			FirstID: r.FirstID, Duplicate: resent, Duplicates: r.Duplicates, HasDuplicates: shown && taken,
 		}))
 	}
 }
 
-// verdict is the result of check. With the zero value the jobs may be applied.
-type verdict struct {
-	code      wire.Code // of a rejection
-	text      string
-	duplicate bool
-	receipt   receipt // of the original, if it was the key's latest request
+// checkIdempotency decides about the idempotency key of a request, if it has one.
+func checkIdempotency(f *family, r pattern.Route, key dedup.Use) (v dedup.Verdict) {
+	if key.Name != "" {
+		v = f.idempotency.Check(r.Path(), key, f.Clock.Now())
+	}
+	if key.LifetimeSecs > 0 && !v.Resent && v.Code != wire.CodeQueueSequenceGap && !keepsLifetimes(f) {
+		v.Code, v.Text = wire.CodeQueueFull, "key lifetimes are unavailable while a part of the broker may run an older release"
+	}
+	return v
 }
 
-// check decides whether jobs can be stored in a queue. A duplicate is recognised even if the queue is full.
-func (f *family) check(r pattern.Route, jobs []Job, key keyUse) verdict {
-	v, keyBytes := f.checkKey(r, key)
-	if v.code != 0 || v.duplicate {
-		return v
+// keepsLifetimes reports whether every node that may lead next honours the lifetime of an idempotency
+// key. A long key shows that an earlier leader has heard from all nodes, so a node that is down
+// does not stop a running producer.
+func keepsLifetimes(f *family) bool {
+	if f.domain.OlderNodes == nil {
+		return true
 	}
+	known, possible := f.domain.OlderNodes()
+	_, long := f.idempotency.Counts()
+	return !known && (!possible || long > 0)
+}
+
+// KeyLimits replies with how long idempotency keys are remembered, by default and at most.
+func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req wire.QueueKeyLimitsRequestView) {
+	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
+		reply := wire.QueueKeyLimitsReply{Window: uint64(f.Limits.QueueKeyMs)}
+		if keepsLifetimes(f) {
+			reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax)
+		}
+		f.Hold(s, call).Reply(domain.Encode(&reply))
+	})
+}
+
+// checkSend returns why jobs cannot be stored in a queue, or nil. v is about their idempotency key.
+func checkSend(f *family, r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
+	if v.Code != 0 {
+		return reject(v.Code, v.Text)
+	}
+	var p plan
 	for i := range jobs {
-		if v := f.checkOptions(&jobs[i]); v.code != 0 {
-			return v
+		if rejection := p.checkOptions(f, &jobs[i]); rejection != nil {
+			return rejection
 		}
 	}
-	var plan keyPlan
-	g := f.growthBy(r, jobs, true, &plan)
-	if key.name != "" {
-		g.index += keyBytes + plan.duplicates*duplicateCharge
-	}
-	if reason := f.full(r, g); reason != "" {
-		return verdict{code: wire.CodeQueueFull, text: reason}
-	}
-	return verdict{}
+	g := p.add(f, r, jobs, true)
+	g.index += v.Charge(p.duplicates)
+	return g.check(f, r)
 }
 
-// sent is the result of one apply.
+// sent is a send that is written.
 type sent struct {
-	receipt
-	queue    *queue
-	last     *message // nil if all jobs were duplicates
+	rows.Receipt
+	last     *backlog.Job // nil if all jobs were duplicates
 	stored   uint64
 	replaced []removal
 }
 
-// apply takes room for jobs that have passed check, and adds them and their key to a batch.
-func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyUse) sent {
-	q, known := f.queues.Get(r.Path())
-	if !known {
-		q = f.create(r.Clone())
-	}
-	now, wall := f.Clock.Now(), f.Clock.Wall()
-	s := sent{queue: q, receipt: receipt{firstID: f.domain.nextIDs(len(jobs))}}
+// writeSend takes room for jobs that have passed checkSend, and adds them and their idempotency key to
+// a batch.
+func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key dedup.Use) sent {
+	q, now, wall := f.jobs.Open(r), f.Clock.Now(), f.Clock.Wall()
+	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.next(f.domain.Store, len(jobs))}}
 	for i := range jobs {
-		if original := f.makeWay(batch, &s, &jobs[i]); original != nil {
-			s.duplicates = append(s.duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.id})
+		job := &jobs[i]
+		if original := s.makeWay(f, batch, q, job); original != nil {
+			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
 			continue
 		}
-		m := f.newMessage(&jobs[i], s.firstID+uint64(i), now, wall)
-		f.add(q, m)
-		if m.lined() {
-			q.lineUp(m)
+		j, first := job.instance(s.FirstID+uint64(i), f.Clock, now, wall), backlog.Ready
+		if j.DelayMs > 0 {
+			first = backlog.Delayed
 		}
-		first := ready
-		if m.delayMs > 0 {
-			first = delayed
+		q.Add(j)
+		j.Save(batch, first, j.Details)
+		batch.Set(rows.BodyKey(f.Number, j.ID), job.value)
+		if job.files.Any() {
+			f.Store.SetFiles(batch, rows.BodyKey(f.Number, j.ID), job.files)
 		}
-		m.save(batch, first, m.details)
-		batch.Set(m.bodyKey(), jobs[i].value)
-		if jobs[i].files.Any() {
-			f.Store.SetFiles(batch, m.bodyKey(), jobs[i].files)
+		if first == backlog.Ready && q.Count(backlog.Ready)+q.Count(backlog.Blocked)+q.Count(backlog.Storing) <= shortQueue {
+			f.domain.bodies.put(f.Number, j.ID, job.value)
 		}
-		if first == ready && q.counts[ready]+q.counts[blocked]+q.counts[storing] <= shortQueue {
-			f.domain.bodies.put(f.Number, m.id, jobs[i].value)
-		}
-		s.last = m
+		s.last = j
 	}
-	s.stored = uint64(len(jobs) - len(s.duplicates))
-	if key.name != "" {
-		f.applyKey(batch, q, key, s.receipt)
+	s.stored = uint64(len(jobs) - len(s.Duplicates))
+	if key.Name != "" {
+		f.idempotency.Write(batch, q.Route.Path(), key, s.Receipt, f.Clock.Now(), clock.Latest(f.Clock, f.Clock.Wall()))
 	}
 	return s
 }
 
-func (f *family) newMessage(job *Job, id uint64, now clock.Instant, wall time.Time) *message {
-	d := job.options
-	if d.lifetimeMs > 0 {
-		d.expiry = now.Add(domain.Ms(d.lifetimeMs))
+// Why a job has given way to another with its unique key, in the metric.
+const (
+	uniqueDuplicate = "duplicate"
+	uniqueReplaced  = "replaced"
+)
+
+// makeWay applies a job's unique key, just before the job would be stored. It returns the job that
+// makes it a duplicate, or else adds the cancellation of those that it replaces.
+func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original *backlog.Job) {
+	owners := q.Owners(job.options.Extras().Unique)
+	if len(owners) > 0 && !job.replace {
+		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueDuplicate).Inc()
+		return owners[len(owners)-1]
 	}
-	due := wall.UnixMilli()
-	switch {
-	case job.runAtMs > due:
-		d.delayMs, due = job.runAtMs-due, job.runAtMs
-	case d.delayMs > 0 || d.lifetimeMs > 0:
-		due = dueMs(clock.Latest(f.Clock, wall), domain.Ms(d.delayMs))
+	for _, j := range slices.Clone(owners) {
+		if j.State() != backlog.Reserved {
+			f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+			s.replaced = append(s.replaced, remove(f, batch, j, ending{state: wire.QueueJobStateCancelled}))
+		}
 	}
-	m := &message{details: share(d), id: id, size: uint16(len(job.value) - int(d.headerBytes)), dueMs: due}
-	m.at = now.Add(domain.Ms(d.delayMs))
-	return m
+	return nil
 }
 
-// dueMs returns the Unix time at which a delay ends, rounded so that a restart never shortens it.
-func dueMs(wall time.Time, delay time.Duration) int64 {
-	if delay == 0 {
-		return wall.UnixMilli()
-	}
-	return wall.Add(delay).Add(time.Millisecond - 1).UnixMilli()
-}
-
-// publish makes messages visible whose batch is durable. The step ends with announce.
-func (f *family) publish(s sent) {
+// publish makes the jobs visible, whose batch is durable. The step ends with announce.
+func (s sent) publish(f *family) {
 	for _, x := range s.replaced {
-		f.publishRemoval(x)
+		x.publish(f)
 	}
-	if s.last == nil {
-		return
-	}
-	now := f.Clock.Now()
-	s.queue.sent += s.stored
-	for id := s.firstID; id <= s.last.id; id++ {
-		m := s.last
-		if id < m.id {
-			m, _ = s.queue.messages.Get(id)
-		}
-		switch {
-		case m == nil || m.state != storing: // it was a duplicate, or is already replaced
-		case m.at > now:
-			f.move(m, delayed)
-		default:
-			f.releaseSent(m)
-		}
+	if s.last != nil {
+		s.last.Queue.Publish(s.FirstID, s.last, s.stored)
 	}
 }

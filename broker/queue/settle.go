@@ -4,6 +4,8 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -21,17 +23,9 @@ var settlementLabels = [...]string{
 	staleSettlement:           "stale",
 }
 
-// settlements are the changes of one SETTLE. They become visible when the batch is durable (ST-04).
-type settlements struct {
-	batch   store.Batch
-	removed []removal
-	failed  []failure
-	noRoom  bool // for reasons and results; workers must still be able to go on in full storage (ST-06)
-}
-
-type failure struct {
-	message *message
-	fate    fate
+var settlementEvents = [...]outcome.Kind{
+	wire.QueueOutcomeRetry: outcome.Retried, wire.QueueOutcomeReject: outcome.Rejected,
+	wire.QueueOutcomeSnooze: outcome.Snoozed, wire.QueueOutcomeRelease: outcome.Released,
 }
 
 // Settle ends reservations with their outcomes. Even if nothing changes, the reply follows all earlier
@@ -45,121 +39,126 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n),
 		noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != "",
 	}
-	unconfirmed := tokenSet(req.Unconfirmed)
+	unconfirmed := map[uint64]bool{}
+	for token := range req.Unconfirmed.All() {
+		unconfirmed[token] = true
+	}
 	var counts [len(settlementLabels)]int
 	d.Execute(s, call, store.Removing, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		q, known := f.queues.Get(r.Path())
+		q, session := f.jobs.Queue(r.Path()), s.Number()
 		var reply wire.QueueSettleReply
 		for x := range req.Settlements.All() {
-			var m *message
-			if known {
-				m = q.find(x.MessageID)
+			j := q.Find(x.MessageID)
+			if j != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
+				changes.countUnconfirmed(f, j, &x)
 			}
-			if m != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
-				f.countUnconfirmed(m, &x)
-				f.buryUnconfirmed(changes, m, x.Reason)
+			if isStub(j, x.Token) {
+				changes.removeStub(f, j)
 			}
-			if m.isStubOf(x.Token) {
-				changes.removed = append(changes.removed, f.removeStub(&changes.batch, m))
-			}
-			if m == nil || !m.accepts(s, &x, now) {
+			if accepts(j, session, &x, now) {
+				changes.write(f, j, &x)
+				counts[x.Outcome]++
+			} else {
 				reply.Stale = append(reply.Stale, x.MessageID)
 				counts[staleSettlement]++
-				continue
 			}
-			f.applySettlement(changes, m, &x)
-			counts[x.Outcome]++
 		}
 		request, value := f.Hold(s, call), domain.Encode(&reply)
 		f.Submit(changes.batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
 			request.Reply(value)
-			f.publishSettlements(changes)
+			changes.publish(f)
 		})
-		f.announce() // after Submit, because serving a parked request may write to a released message
+		f.announce() // after Submit, because serving a parked request may write to a released job
 	})
-	for outcome, count := range counts {
+	for kind, count := range counts {
 		if count > 0 {
-			d.metrics.SettledTotal.WithLabelValues(settlementLabels[outcome]).Add(float64(count))
+			d.metrics.SettledTotal.WithLabelValues(settlementLabels[kind]).Add(float64(count))
 		}
 	}
 }
 
-// accepts reports whether a settlement applies. The first success wins whoever holds the message,
-// since two slow workers could otherwise pass it back and forth forever.
-func (m *message) accepts(s peer.Session, x *wire.QueueSettlementView, now clock.Instant) bool {
+// accepts reports whether a settlement applies to a job, which may be nil. The first success wins
+// whoever holds the job, since two slow workers could otherwise pass it back and forth forever.
+func accepts(j *backlog.Job, session uint64, x *wire.QueueSettlementView, now clock.Instant) bool {
 	if x.Outcome == wire.QueueOutcomeComplete {
-		return m.state < completing && x.SentAt == uint64(m.sentMs(m.dueMs))
+		return j != nil && !j.State().Removed() && x.SentAt == uint64(j.SentMs())
 	}
-	return m.heldBy(s, x.Token, now)
+	return j != nil && j.HeldBy(session, x.Token, now)
 }
 
-// applySettlement adds a settlement that the message accepts to the changes.
-func (f *family) applySettlement(changes *settlements, m *message, x *wire.QueueSettlementView) {
+// settlements are the ends of attempts that share a batch, and become visible when that is durable (ST-04).
+type settlements struct {
+	batch   store.Batch
+	removed []removal
+	failed  []fate
+	noRoom  bool // for reasons and results; workers must still be able to go on in full storage (ST-06)
+}
+
+// write adds a settlement that its job accepts.
+func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementView) {
 	if x.Outcome == wire.QueueOutcomeComplete {
-		e := ending{
-			state: wire.QueueJobStateCompleted, byHolder: x.Token == m.token, result: x.Result, noRoom: changes.noRoom,
-		}
-		changes.removed = append(changes.removed, f.remove(&changes.batch, m, e))
+		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: x.Result, noRoom: c.noRoom}
+		c.removed = append(c.removed, remove(f, &c.batch, j, e))
 		return
 	}
 	f.domain.metrics.ReturnedTotal.Inc()
-	if x.Outcome == wire.QueueOutcomeRelease {
-		f.putBack(&changes.batch, m)
-		return
+	e := outcome.Event{
+		Kind: settlementEvents[x.Outcome], Reason: string(x.Reason), NoRoom: c.noRoom,
+		Delay: domain.Ms(int64(x.Delay)), HasDelay: x.HasDelay,
 	}
-	if x.Outcome != wire.QueueOutcomeReject && m.hasSuccessor() {
+	if e.Kind == outcome.Released {
+		f.attempts.endIn(&c.batch, j, e)
+	} else if next := f.attempts.decide(j, e); next.Cancel {
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-		e := ending{state: wire.QueueJobStateCancelled, byHolder: true}
-		changes.removed = append(changes.removed, f.remove(&changes.batch, m, e))
-		return
+		c.removed = append(c.removed, remove(f, &c.batch, j, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
+	} else {
+		c.fail(f, next)
 	}
-	f.addFate(changes, m, f.limitUnconfirmed(m, f.settledFate(m, x, changes.noRoom)))
 }
 
-// addFate adds a fate to the changes. The message looks reserved until they are durable.
-func (f *family) addFate(changes *settlements, m *message, next fate) {
-	next = f.saveFate(&changes.batch, m, next)
-	f.move(m, settling)
-	changes.failed = append(changes.failed, failure{m, next})
+// fail adds a fate. Its job looks reserved until that is durable.
+func (c *settlements) fail(f *family, x fate) {
+	f.attempts.write(&c.batch, &x)
+	f.jobs.Move(x.job, backlog.Settling)
+	c.failed = append(c.failed, x)
 }
 
-// settledFate returns the result of a retry, reject or snooze.
-func (f *family) settledFate(m *message, x *wire.QueueSettlementView, dropReason bool) (next fate) {
-	d, delay := *m.details, domain.Ms(int64(x.Delay))
-	if x.Outcome == wire.QueueOutcomeSnooze {
-		return f.requeued(d, delay)
+// countUnconfirmed counts an unconfirmed retry, and makes a dead letter of a waiting job whose last
+// allowed one is stale. A reserved job is left to its holder, who may still complete it.
+func (c *settlements) countUnconfirmed(f *family, j *backlog.Job, x *wire.QueueSettlementView) {
+	f.jobs.CountUnconfirmed(j, x.Token, x.SentAt)
+	if j.State().Waits() && f.jobs.UnconfirmedTooOften(j) {
+		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Unconfirmed, Reason: string(x.Reason), NoRoom: c.noRoom}))
 	}
-	why, reason := noCause, string(x.Reason)
-	if dropReason && reason != "" {
-		why, reason = reasonDropped, ""
-	}
-	last := f.useAttempt(m, &d, why, reason)
-	switch {
-	case x.Outcome == wire.QueueOutcomeReject:
-		next = fate{to: dead, details: &d, deadOf: deadOfRejection}
-	case last:
-		next = fate{to: dead, details: &d, deadOf: deadOfAttempts}
-	case x.HasDelay:
-		next = f.requeued(d, delay)
-	default:
-		next = f.requeued(d, f.backoff(m.queue, d.attempts))
-	}
-	next.reason = reason
-	return next
 }
 
-func (f *family) publishSettlements(changes *settlements) {
-	for _, x := range changes.failed {
-		if x.message.state == settling { // unless it was completed or purged meanwhile
-			f.enact(x.message, x.fate)
+// removeStub adds the removal of a stub, whose holder has finished or is gone. It keeps its
+// places until this batch is durable, which follows the removal that has made it.
+func (c *settlements) removeStub(f *family, j *backlog.Job) {
+	if j.Kept() {
+		c.batch.Delete(j.Row(backlog.Reserved, j.Details).Key())
+	}
+	f.jobs.Move(j, backlog.Completing)
+	c.removed = append(c.removed, removal{job: j})
+}
+
+// submit is for settlements that no request waits for.
+func (c *settlements) submit(f *family) {
+	f.Submit(c.batch, domain.Ms(f.Limits.QueueLossWindowMs), func() { c.publish(f) })
+}
+
+func (c *settlements) publish(f *family) {
+	for _, x := range c.failed {
+		if x.job.State() == backlog.Settling { // unless it was completed or purged meanwhile
+			f.attempts.publish(x)
 		}
 	}
-	for _, x := range changes.removed {
+	for _, x := range c.removed {
 		if x.completed {
-			x.message.queue.clearFailures()
+			x.job.Queue.ClearFailures()
 		}
-		f.publishRemoval(x)
+		x.publish(f)
 	}
 	f.announce()
 }

@@ -2,10 +2,13 @@ package queue
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -31,14 +34,14 @@ type completePart struct {
 	index      int
 	route      pattern.Route
 	settlement wire.QueueSettlementView
-	session    uint64   // that stands for the holder if the part has no token; otherwise 0
-	message    *message // that Check has found
+	session    uint64       // that stands for the holder if the part has no token; otherwise 0
+	job        *backlog.Job // that Check has found
 }
 
 // NewShare returns a share without parts.
 func (d *Domain) NewShare(family uint32) *Share { return &Share{mailbox: d.Mailbox(family), domain: d} }
 
-// AddSend validates and copies a message.
+// AddSend validates and copies a job.
 func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files store.Files) *domain.Rejection {
 	if max(e.Delay, e.ExpiresAfter) > uint64(s.domain.Limits.QueueDelaySecsMax) {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "delay or expires_after exceeds queue_delay_secs_max"}
@@ -54,7 +57,7 @@ func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files sto
 	return nil
 }
 
-// AddComplete adds the completion of a message.
+// AddComplete adds the completion of a job.
 func (s *Share) AddComplete(
 	index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView,
 ) *domain.Rejection {
@@ -87,32 +90,30 @@ func (s *Share) Prepare() *domain.Rejection { return nil }
 func (s *Share) Check() *domain.Rejection {
 	f := s.mailbox.Family
 	var total growth
-	queues, plan := map[string]growth{}, keyPlan{completed: map[*message]bool{}}
+	queues, plan := map[string]growth{}, plan{completed: map[*backlog.Job]bool{}}
 	for i := range s.completions {
 		p := &s.completions[i]
-		p.message = f.find(p.route, p.settlement.MessageID)
-		if p.message != nil && p.session != 0 && p.session == p.message.session {
-			p.settlement.Token = p.message.token
+		p.job = f.jobs.Find(p.route, p.settlement.MessageID)
+		if p.job != nil && p.session != 0 && p.session == p.job.Holder() {
+			p.settlement.Token = p.job.Token()
 		}
-		if p.message == nil || !p.message.accepts(nil, &p.settlement, 0) {
-			f.endStubOf(p.message, p.settlement.Token) // the one change of a rejected commit: its handler has finished
+		if !accepts(p.job, 0, &p.settlement, 0) {
+			endStub(f, p.job, p.settlement.Token) // the one change of a rejected commit: its handler has finished
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: "the message is already completed or removed"}
 		}
-		queues[p.route.Path()], total = queues[p.route.Path()].less(p.message.growth()), total.less(p.message.growth())
-		if p.message.lined() {
-			plan.completed[p.message] = true
+		queues[p.route.Path()], total = queues[p.route.Path()].less(growthOf(p.job)), total.less(growthOf(p.job))
+		if p.job.Chained() {
+			plan.completed[p.job] = true
 		}
 	}
 	for _, p := range s.sends {
-		if v := f.checkOptions(&p.job); v.code != 0 {
-			return &domain.Rejection{Part: p.index, Code: v.code, Text: v.text}
-		}
 		g, counted := queues[p.route.Path()]
-		own := f.growthBy(p.route, []Job{p.job}, !counted, &plan)
+		own := plan.add(f, p.route, []Job{p.job}, !counted)
 		g, total = g.plus(own), total.plus(own)
 		g.index, g.queues = total.index, total.queues
-		if reason := f.full(p.route, g); reason != "" {
-			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueFull, Text: reason}
+		if rejection := cmp.Or(plan.checkOptions(f, &p.job), g.check(f, p.route)); rejection != nil {
+			rejection.Part = p.index
+			return rejection
 		}
 		queues[p.route.Path()] = g
 	}
@@ -122,14 +123,14 @@ func (s *Share) Check() *domain.Rejection {
 // Completes reports whether the share has a completion.
 func (s *Share) Completes() bool { return len(s.completions) > 0 }
 
-// Freed returns the inline bytes of the completed messages less those of the sent ones, after Check has
+// Freed returns the inline bytes of the completed jobs less those of the sent ones, after Check has
 // passed. Both count with queue_message_overhead, so a job cannot pay for several empty ones.
 func (s *Share) Freed() (freed int64) {
 	for _, p := range s.completions {
-		freed += p.message.charge()
+		freed += p.job.Charge()
 	}
 	for _, p := range s.sends {
-		freed -= p.job.growth().bytes
+		freed -= p.job.Bytes()
 	}
 	return freed
 }
@@ -138,13 +139,13 @@ func (s *Share) Freed() (freed int64) {
 func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	f := s.mailbox.Family
 	for i := range s.completions {
-		f.applySettlement(&s.completed, s.completions[i].message, &s.completions[i].settlement)
+		s.completed.write(f, s.completions[i].job, &s.completions[i].settlement)
 	}
 	*batch = append(*batch, s.completed.batch...)
 	for i := range s.sends {
 		p := &s.sends[i]
-		p.sent = f.apply(batch, p.route, []Job{p.job}, keyUse{})
-		results[p.index] = p.sent.onlyID()
+		p.sent = writeSend(f, batch, p.route, []Job{p.job}, dedup.Use{})
+		results[p.index] = p.sent.OnlyID()
 	}
 }
 
@@ -155,8 +156,8 @@ func (s *Share) EndAttempt() {}
 func (s *Share) Publish() {
 	f := s.mailbox.Family
 	for _, p := range s.sends {
-		f.publish(p.sent)
+		p.sent.publish(f)
 	}
-	f.publishSettlements(&s.completed)
+	s.completed.publish(f)
 	s.domain.metrics.SettledTotal.WithLabelValues(settlementLabels[wire.QueueOutcomeComplete]).Add(float64(len(s.completions)))
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
@@ -54,13 +55,13 @@ func (s *Staging) AddFirst(batch *store.Batch, r pattern.Route, jobs []Job) (add
 }
 
 // Unfinished returns the unfinished jobs of a queue, with those that were added.
-func (s *Staging) Unfinished(r pattern.Route) Unfinished { return s.mailbox.Family.unfinished(r) }
+func (s *Staging) Unfinished(r pattern.Route) Unfinished { return unfinished(s.mailbox.Family, r) }
 
 // AwaitRoom calls wake once, when step jobs of a queue have finished, or any while none is ready.
 // It replaces the queue's earlier call. wake runs under the queue lock, and must take no family's lock.
 func (s *Staging) AwaitRoom(r pattern.Route, step int64, wake func()) {
-	if q, known := s.mailbox.Family.queues.Get(r.Path()); known {
-		q.roomWatch = &roomWatch{q.unfinished().Jobs, step, wake}
+	if q := s.mailbox.Family.jobs.Queue(r.Path()); q != nil {
+		q.AwaitRoom(step, wake)
 	}
 }
 
@@ -69,10 +70,10 @@ func (s *Staging) add(batch *store.Batch, r pattern.Route, jobs []Job) (stored b
 	if f.Paused() {
 		return false, errors.New("storage_fanout_jobs_max is reached")
 	}
-	if v := f.check(r, jobs, keyUse{}); v.code != 0 {
-		return false, errors.New(v.text)
+	if rejection := checkSend(f, r, jobs, dedup.Verdict{}); rejection != nil {
+		return false, errors.New(rejection.Text)
 	}
-	sent := f.apply(batch, r, jobs, keyUse{})
+	sent := writeSend(f, batch, r, jobs, dedup.Use{})
 	s.sent = append(s.sent, sent)
 	return sent.last != nil, nil
 }
@@ -85,9 +86,35 @@ func (s *Staging) Publish() {
 	}
 	s.mailbox.Do(func() {
 		for _, sent := range s.sent {
-			s.mailbox.Family.publish(sent)
+			sent.publish(s.mailbox.Family)
 		}
 		s.mailbox.Family.announce()
 	})
 	s.sent = nil
+}
+
+// Unfinished counts the jobs of a queue that are neither removed nor dead.
+type Unfinished struct{ Jobs, Bytes int64 }
+
+func unfinished(f *family, r pattern.Route) (u Unfinished) {
+	if q := f.jobs.Queue(r.Path()); q != nil {
+		u.Jobs, u.Bytes = q.Unfinished()
+	}
+	return u
+}
+
+// Unfinished returns the unfinished jobs of a queue. It takes the queue lock.
+func (d *Domain) Unfinished(number uint32, r pattern.Route) (u Unfinished) {
+	b := d.Mailbox(number)
+	b.Lock()
+	defer b.Unlock()
+	return unfinished(b.Family, r)
+}
+
+// IsPaused reports whether the policy of a queue pauses it. It takes the queue lock.
+func (d *Domain) IsPaused(number uint32, r pattern.Route) bool {
+	b := d.Mailbox(number)
+	b.Lock()
+	defer b.Unlock()
+	return b.Family.jobs.Queue(r.Path()).Policy().Paused
 }

@@ -5,13 +5,14 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // sendUploaded executes an ENQUEUE_BATCH whose entries are in an upload.
-func (d *Domain) sendUploaded(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueBatchRequestView, key keyUse) {
+func sendUploaded(d *Domain, s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueBatchRequestView, key dedup.Use) {
 	if req.Entries.Len() > 0 {
 		d.ReplyDispatchError(s, call, wire.CodeAttachmentBadRequest, "a batch with an upload must have no entries of its own")
 		return
@@ -22,23 +23,23 @@ func (d *Domain) sendUploaded(s peer.Session, call peer.Call, r pattern.Route, r
 	}
 	end := d.BeginUpload(s.Family())
 	defer end()
-	jobs, code, text := d.uploadedJobs(s.Family(), r, req.Upload)
-	within := d.syncWithin(req.Buffered)
+	jobs, code, text := uploadedJobs(d, s.Family(), r, req.Upload)
+	within := syncWithin(d.Limits, req.Buffered)
 	if code == 0 {
 		d.send(s, call, r, jobs, req.Files, key, within)
 		return
 	}
-	// A key outlasts the upload of its original, and a duplicate must still succeed.
+	// An idempotency key outlasts the upload of its original, and a resend must still succeed.
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, _ clock.Instant) {
-		if v, _ := f.checkKey(r, key); v.duplicate {
-			f.answerDuplicate(s, call, v, within)
+		if v := checkIdempotency(f, r, key); v.Resent {
+			answerResend(f, f.Hold(s, call), v.Receipt, within)
 		} else {
 			f.ReplyError(s, call, code, text)
 		}
 	})
 }
 
-func (d *Domain) uploadedJobs(family uint32, r pattern.Route, id [16]byte) (jobs []Job, code wire.Code, text string) {
+func uploadedJobs(d *Domain, family uint32, r pattern.Route, id [16]byte) (jobs []Job, code wire.Code, text string) {
 	code, text = d.ReadUpload(family, id, wire.CodeQueueBadRequest, func(value []byte) error {
 		var piece wire.QueueEnqueueBatchRequestView
 		err := piece.DecodeValueWithin(value, d.Limits)

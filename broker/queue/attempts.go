@@ -1,0 +1,193 @@
+package queue
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/timer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// attempts carries out what package outcome decides about the jobs of a family that were not
+// completed. It logs their dead letters, at most queue_dead_logged_max in a second.
+type attempts struct {
+	timer.Deadline // the end of that second
+	family         *family
+	deadLetters    int // in that second
+}
+
+// fate is an outcome with its times. It is first written and then published.
+type fate struct {
+	outcome.Outcome
+	job *backlog.Job
+	to  backlog.State // ready, delayed or dead
+	at  clock.Instant // the end of the delay
+}
+
+// decide returns the fate of a job after an event, and changes nothing.
+func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
+	f := a.family
+	x := fate{Outcome: f.jobs.Decide(j, e), job: j, to: backlog.Ready}
+	if ms := x.Delay.Milliseconds(); x.Jitter {
+		x.Delay = domain.Ms(ms - int64(f.token()%uint64(ms/2+1)))
+	}
+	if x.Requeue {
+		x.Details = f.jobs.Requeued(x.Details, x.Delay)
+	}
+	if x.DeadOf != "" {
+		x.to = backlog.Dead
+	} else if x.Delay != 0 {
+		x.to, x.at = backlog.Delayed, f.Clock.Now().Add(x.Delay)
+	}
+	return x
+}
+
+// write adds a fate to a batch, and gives a death its time. A job that has expired died then, even if
+// the broker was down.
+func (a *attempts) write(batch *store.Batch, x *fate) {
+	f, j := a.family, x.job
+	if x.to == backlog.Dead {
+		j.ReleaseUniqueKey()
+	}
+	if x.to == backlog.Dead && f.domain.CanControl() {
+		d, extras := *x.Details, *x.Details.Extras()
+		extras.DeadMs = clock.Latest(f.Clock, f.Clock.Wall()).UnixMilli()
+		if x.DeadOf == outcome.DeadOfExpiry {
+			extras.DeadMs = min(extras.DeadMs, j.SentMs()+d.LifetimeMs)
+		}
+		d.SetExtras(extras)
+		x.Details = &d
+	}
+	j.Save(batch, x.to, x.Details)
+	if x.Reason != "" && x.Details.ReasonBytes > 0 && !j.Erased() {
+		batch.Set(rows.ReasonKey(f.Number, j.ID), []byte(x.Reason))
+	}
+}
+
+// publish moves a job to its fate. The step ends with announce.
+func (a *attempts) publish(x fate) {
+	f, j := a.family, x.job
+	f.jobs.Return(j, x.to, x.Details, x.at)
+	if x.to != backlog.Dead {
+		return
+	}
+	a.reportDead(x)
+	if f.waiters.await(j) {
+		f.waiters.answer(j, j.Record())
+	}
+}
+
+// end carries out an event that no request waits for. Its write is buffered, so a crash can forget it.
+func (a *attempts) end(j *backlog.Job, e outcome.Event) {
+	var batch store.Batch
+	a.endIn(&batch, j, e)
+	submitBuffered(a.family, batch)
+}
+
+// endIn is end with the caller's batch. Only a death that the job's group, its unique key or a WAIT
+// would see is synced first: the job could otherwise run again after them.
+func (a *attempts) endIn(batch *store.Batch, j *backlog.Job, e outcome.Event) {
+	f, x := a.family, a.decide(j, e)
+	if x.Lost {
+		f.domain.metrics.LostTotal.Inc()
+	}
+	if x.to == backlog.Dead && (j.Chained() || f.waiters.await(j)) {
+		changes := &settlements{}
+		changes.fail(f, x)
+		changes.submit(f)
+		return
+	}
+	if e.Kind != outcome.Released || j.Kept() || x.to == backlog.Dead { // otherwise its row is still right
+		a.write(batch, &x)
+	}
+	a.publish(x)
+}
+
+// expire ends the reservation, the lifetime or the delay of a job, or the stay of a dead letter.
+func (a *attempts) expire(j *backlog.Job) {
+	switch f := a.family; {
+	case j.State().Held() && j.Orphaned():
+		a.lose(j, outcome.SessionEnded, f.jobs.AssignBlame(j))
+	case j.State().Held():
+		a.lose(j, outcome.ReservationExpired, f.jobs.AssignBlame(j))
+	case j.State() == backlog.Dead:
+		if f.jobs.DeadLetterExpired(j) {
+			f.domain.metrics.DeadLettersExpiredTotal.Inc()
+			var batch store.Batch
+			x := remove(f, &batch, j, ending{state: wire.QueueJobStateCancelled, forget: true})
+			f.Submit(batch, store.Buffered, func() { x.publish(f) })
+		}
+	case j.Expired(f.Clock.Now()):
+		a.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
+	default:
+		f.jobs.EndDelay(j)
+	}
+}
+
+// abandon handles a reservation whose session has ended. A kept or exclusive one lasts until its token
+// ends it, or it expires.
+func (a *attempts) abandon(j *backlog.Job) {
+	f, blame := a.family, backlog.Blameless
+	if !f.drains() {
+		blame = f.jobs.AssignBlame(j)
+	}
+	if j.Kept() || j.MayRunUnstored() {
+		f.jobs.Orphan(j, blame)
+	} else {
+		a.lose(j, outcome.SessionEnded, blame)
+	}
+}
+
+// lose ends a reservation that its holder has not ended.
+func (a *attempts) lose(j *backlog.Job, kind outcome.Kind, blame backlog.Blame) {
+	if j.State() == backlog.Stub {
+		endStub(a.family, j, j.Token())
+		return
+	}
+	a.family.domain.metrics.ReturnedTotal.Inc()
+	if blame == backlog.Blameless || j.Erased() {
+		kind = outcome.Released
+	}
+	a.end(j, outcome.Event{Kind: kind, Alone: blame == backlog.Alone})
+}
+
+// reportDead counts and logs a new dead letter. Route and reason are attributes, which the log's
+// handler quotes.
+func (a *attempts) reportDead(x fate) {
+	f := a.family
+	f.domain.metrics.DeadLettersTotal.WithLabelValues(x.DeadOf).Inc()
+	if !a.Links().Filed() {
+		f.wheel.Set(a, f.Clock.Now().Add(time.Second))
+	}
+	a.deadLetters++
+	if a.deadLetters <= bounds.QueueDeadLoggedMax {
+		f.Then(func() {
+			f.Log.Warn("dead letter", "family", f.Number, "route", x.job.Queue.Route.Text(),
+				"id", strconv.FormatUint(x.job.ID, 10), "cause", x.DeadOf, "attempts", x.Details.Attempts,
+				"reason", cmp.Or(x.Details.Cause.String(), x.Reason))
+		})
+	}
+}
+
+// Expire logs how many dead letters got no log line of their own.
+func (a *attempts) Expire() {
+	if f, count := a.family, a.deadLetters-bounds.QueueDeadLoggedMax; count > 0 {
+		f.Then(func() { f.Log.Warn("more dead letters", "family", f.Number, "count", count) })
+	}
+	a.deadLetters = 0
+}
+
+// FlushLog logs the counts of dead letters that are still held back. It is for the end of the broker.
+func (d *Domain) FlushLog() {
+	for _, f := range familiesWhere(d, nil) {
+		f.Do(f.attempts.Expire)
+	}
+}

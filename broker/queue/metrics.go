@@ -1,0 +1,165 @@
+package queue
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+)
+
+// Status is part of domain.Domain.
+func (d *Domain) Status(status *adminapi.Status) {
+	s := &status.Queue
+	for _, b := range d.All {
+		f, totals := b.Family, b.Family.jobs.Totals()
+		s.Queues, s.Subscriptions = s.Queues+uint64(f.jobs.Queues().Len()), s.Subscriptions+uint64(f.Len())
+		s.Ready, s.Delayed = s.Ready+totals.Jobs[backlog.Ready], s.Delayed+totals.Jobs[backlog.Delayed]
+		s.Reserved, s.Dead = s.Reserved+totals.Jobs.Inflight(), s.Dead+totals.Jobs[backlog.Dead]
+		s.Blocked, s.Paused, s.Parked = s.Blocked+totals.Jobs[backlog.Blocked], s.Paused+totals.Paused, s.Parked+f.workers.Parked()
+	}
+}
+
+// Sample is part of domain.Domain.
+func (d *Domain) Sample() {
+	var status adminapi.Status
+	d.Status(&status)
+	m, s := d.metrics, status.Queue
+	m.Queues.Set(float64(s.Queues))
+	m.Parked.Set(float64(s.Parked))
+	m.Paused.Set(float64(s.Paused))
+	for state, n := range map[string]uint64{
+		"ready": s.Ready, "delayed": s.Delayed, "blocked": s.Blocked, "reserved": s.Reserved, "dead": s.Dead,
+	} {
+		m.Messages.WithLabelValues(state).Set(float64(n))
+	}
+	var kept, failing, largeBodies, attachments uint64
+	var idempotencyKeys, records int64
+	for _, b := range d.All {
+		totals := b.Family.jobs.Totals()
+		ordinary, long := b.Family.idempotency.Counts()
+		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+b.Family.records.Len()
+		kept, failing = kept+totals.Kept, failing+totals.Failing
+		largeBodies += totals.ReadyWith[domain.LargeBody]
+		attachments += totals.ReadyWith[domain.Attachment]
+	}
+	m.Records.Set(float64(records))
+	m.Keys.Set(float64(idempotencyKeys))
+	m.Failing.Set(float64(failing))
+	m.Kept.Set(float64(kept))
+	m.ReadyWithFiles.WithLabelValues(payloadLabels[domain.LargeBody]).Set(float64(largeBodies))
+	m.ReadyWithFiles.WithLabelValues(payloadLabels[domain.Attachment]).Set(float64(attachments))
+	var oldest float64
+	now := d.Clock.Wall()
+	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Jobs[backlog.Ready] > 0 }) {
+		eachQueue(d, f.Number, func(q *backlog.Queue) {
+			if !q.Policy().Paused {
+				oldest = max(oldest, oldestSeconds(q, now))
+			}
+		})
+	}
+	m.OldestSeconds.Set(oldest)
+}
+
+// payloadLabels name the kinds of files in the log and in metrics.
+var payloadLabels = [domain.Payloads]string{domain.LargeBody: "large_body", domain.Attachment: "attachment"}
+
+// exportLabels creates the labelled counters at 0, so that a rate shows their first event.
+func exportLabels(m *metrics.Queue) {
+	for _, label := range settlementLabels {
+		m.SettledTotal.WithLabelValues(label)
+	}
+	for _, label := range []string{
+		outcome.DeadOfAttempts, outcome.DeadOfRejection, outcome.DeadOfExpiry, outcome.DeadOfCorruption, outcome.DeadOfUnconfirmed,
+	} {
+		m.DeadLettersTotal.WithLabelValues(label)
+	}
+	m.UniqueTotal.WithLabelValues(uniqueDuplicate)
+	m.UniqueTotal.WithLabelValues(uniqueReplaced)
+}
+
+// seriesPerQueue is how many series exportRoute makes.
+const seriesPerQueue = 8
+
+// SampleRoutes replaces the metrics of single queues with those of the selected ones, up to queue_metrics_series_max series.
+// Each family gets its share of them, in the order of its routes.
+func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
+	if len(selectors) == 0 {
+		return
+	}
+	m := d.metrics
+	m.RouteMessages.Reset()
+	m.RouteOldestSeconds.Reset()
+	m.RouteConsumers.Reset()
+	m.RouteSentTotal.Reset()
+	m.RouteRemovedTotal.Reset()
+	isSelected := func(q *backlog.Queue) bool {
+		return slices.ContainsFunc(selectors, func(s pattern.Selector) bool { return s.Matches(q.Route) })
+	}
+	wanted := make([]int64, families)
+	for i := range wanted {
+		eachQueue(d, uint32(i+1), func(q *backlog.Queue) {
+			if isSelected(q) {
+				wanted[i]++
+			}
+		})
+	}
+	omitted := 0
+	for i, room := range divide(d.Limits.QueueMetricsSeriesMax/seriesPerQueue, wanted) {
+		var selected []adminapi.Queue
+		number := uint32(i + 1)
+		holders := holdersOf(d, number)
+		visitQueues(d, number, func(f *family, q *backlog.Queue) int {
+			switch {
+			case !isSelected(q):
+			case room == 0:
+				omitted++
+			default:
+				room--
+				item, workers := holders.describe(f, q)
+				selected = append(selected, item)
+				return workers
+			}
+			return 0
+		})
+		for _, q := range selected {
+			exportRoute(m, strconv.FormatUint(uint64(number), 10), q)
+		}
+	}
+	m.RoutesOmitted.Set(float64(omitted))
+}
+
+// divide gives out room one at a time, in turn to all who want more. So nobody gets less than an equal share unless it
+// wants less, and the others get what it leaves.
+func divide(room int64, wanted []int64) []int64 {
+	given := make([]int64, len(wanted))
+	for before := int64(-1); room != before; {
+		before = room
+		for i := range wanted {
+			if room > 0 && given[i] < wanted[i] {
+				given[i]++
+				room--
+			}
+		}
+	}
+	return given
+}
+
+func exportRoute(m *metrics.Queue, family string, q adminapi.Queue) {
+	route := strings.ToValidUTF8(q.Route, "\uFFFD") // an invalid label would panic
+	waiting := q.Delayed + q.Blocked                // a series of their own would leave room for fewer queues
+	for state, n := range map[string]uint64{
+		"ready": q.Ready, "delayed": waiting, "reserved": q.Reserved, "dead": q.Dead,
+	} {
+		m.RouteMessages.WithLabelValues(family, route, state).Set(float64(n))
+	}
+	m.RouteOldestSeconds.WithLabelValues(family, route).Set(q.OldestSeconds)
+	m.RouteConsumers.WithLabelValues(family, route).Set(float64(q.Consumers))
+	m.RouteSentTotal.WithLabelValues(family, route).Add(float64(q.Sent))
+	m.RouteRemovedTotal.WithLabelValues(family, route).Add(float64(q.Removed))
+}

@@ -1,0 +1,140 @@
+package queue
+
+import (
+	"bytes"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// Complete removes a job that the session has reserved.
+func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueCompleteRequestView) {
+	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
+		if j := reserved(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+			j.Queue.ClearFailures()
+			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCompleted, byHolder: true})
+		} else {
+			endStub(f, f.jobs.Find(r, req.MessageID), req.Token)
+		}
+	})
+}
+
+// Remove removes a job that waits, or with force one that is reserved.
+func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
+	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
+		f.Serve(now)
+		switch j := f.present(s, call, r, req.MessageID); {
+		case j == nil:
+		case j.State().Waits(), req.Force && j.State() != backlog.Dead:
+			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled})
+		case j.State() == backlog.Dead:
+			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
+		default:
+			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
+		}
+	})
+}
+
+// removeFor removes a job, and replies to a request once that is durable.
+func removeFor(f *family, request *domain.Pending, j *backlog.Job, e ending) {
+	batch := make(store.Batch, 0, 2)
+	x := remove(f, &batch, j, e)
+	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
+		x.publish(f)
+		request.Reply(domain.Success)
+		f.announce()
+	})
+	f.announce() // a reservation that has ended may have opened the gate
+}
+
+// ending is how a job leaves its queue.
+type ending struct {
+	state    wire.QueueJobState // completed or cancelled
+	byHolder bool               // it is the outcome of the current reservation
+	forget   bool               // no record is kept
+	result   []byte
+	noRoom   bool // for the result
+}
+
+// removal is a job whose removal is written. Until it is published, the job is hidden, but holds up
+// its group and its unique key.
+type removal struct {
+	job       *backlog.Job
+	completed bool
+	record    *rows.Record // nil unless it is stored or awaited
+}
+
+// remove adds the removal of a job to a batch, with its record if one is kept.
+func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
+	x := removal{job: j, completed: e.state == wire.QueueJobStateCompleted}
+	keepMs := j.KeepFinishedMs()
+	if e.forget {
+		keepMs = 0
+	}
+	if keepMs > 0 || f.waiters.await(j) {
+		x.record = finalRecord(f.Clock, j, e, keepMs)
+	}
+	leavesStub := j.State() == backlog.Reserved && !e.byHolder && j.Exclusive()
+	j.Erase(batch, x.record != nil && x.record.ReasonBytes > 0)
+	if keepMs > 0 {
+		x.record.Save(batch, f.Number, j.Queue.Route.Path())
+	}
+	if !leavesStub {
+		f.jobs.Move(j, backlog.Completing)
+		return x
+	}
+	if j.Kept() {
+		j.SaveStub(batch)
+	}
+	f.jobs.Move(j, backlog.Stub)
+	return x
+}
+
+// finalRecord returns the record of a job that is about to be removed, which is stored unless keepMs is 0.
+func finalRecord(c clock.Clock, j *backlog.Job, e ending, keepMs int64) *rows.Record {
+	r, wall := j.Record(), c.Wall()
+	r.State, r.FinishedAt, r.HasFinishedAt = e.state, uint64(wall.UnixMilli()), true
+	r.HasReadyAt, r.HasExpiresAt, r.Progress = false, false, ""
+	if keepMs > 0 {
+		r.ExpiryMs = uint64(clock.Latest(c, wall).UnixMilli() + keepMs)
+	}
+	if keepMs == 0 || j.Erased() || j.State() == backlog.Settling { // its reason is deleted, or is being replaced
+		r.ReasonBytes = 0
+	}
+	r.ResultDropped = keepMs > 0 && e.noRoom && len(e.result) > 0
+	if !r.ResultDropped {
+		r.Result = bytes.Clone(e.result)
+	}
+	return r
+}
+
+// publish forgets the job, whose batch is durable. The step ends with announce.
+func (x removal) publish(f *family) {
+	if x.job.State() == backlog.Completing {
+		f.jobs.Move(x.job, backlog.Gone)
+	}
+	if x.record != nil {
+		f.sweeper.Note(x.job.Queue.Route.Path(), x.record)
+		f.waiters.answer(x.job, x.record)
+	}
+}
+
+// isStub reports whether a job, which may be nil, is the stub of a token's reservation.
+func isStub(j *backlog.Job, token uint64) bool {
+	return j != nil && j.State() == backlog.Stub && j.Token() == token
+}
+
+// endStub removes such a stub with a batch of its own, and leaves any other job alone.
+func endStub(f *family, j *backlog.Job, token uint64) {
+	if isStub(j, token) {
+		changes := &settlements{}
+		changes.removeStub(f, j)
+		changes.submit(f)
+	}
+}
