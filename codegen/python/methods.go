@@ -77,7 +77,7 @@ func (f *file) parameters(m *descriptor.Method) string {
 		parameters = append(parameters, "*")
 	}
 	for _, v := range m.Options {
-		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter)+" = "+f.unset(v))
+		parameters = append(parameters, local(v.Name)+": "+optional(f.annotation(v, asParameter))+" = "+f.unset(v))
 	}
 	if m.Attaches() {
 		parameters = append(parameters, "attachment: "+f.use(".._transfer.attachment", "Attachment")+" | None = None")

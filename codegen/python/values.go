@@ -103,6 +103,17 @@ func (f *file) unset(v *descriptor.Value) string {
 	return "0"
 }
 
+// optional returns the annotation of an option, for which None means that it is left out.
+func optional(annotation string) string { return strings.TrimSuffix(annotation, " | None") + " | None" }
+
+// orUnset returns the expression for the value x of a caller, in which an option's None becomes its default.
+func (f *file) orUnset(v *descriptor.Value, x string) string {
+	if !v.Omittable || v.Nullable || v.Optional() && v.Fraction == nil && f.encode(v, x, "") == x { // "or None" follows
+		return x
+	}
+	return fmt.Sprintf("(%s if %s is None else %[2]s)", f.unset(v), x)
+}
+
 // declare writes a public type, with the functions that convert a struct or result.
 func (f *file) declare(t *descriptor.Type) {
 	name := source.Pascal(t.Name)
@@ -135,6 +146,9 @@ func (f *file) declare(t *descriptor.Type) {
 		typ := f.annotation(v, asField)
 		if (v.Shape == descriptor.Duration || v.Shape == descriptor.Bytes) && !t.Received { // only programs fill it
 			typ = f.annotation(v, asParameter)
+		}
+		if v.Omittable && !t.Received {
+			typ = optional(typ)
 		}
 		f.P("    %s: %s%s", local(v.Name), typ, initial)
 		f.docstring("    ", v.Documentation())
@@ -180,7 +194,7 @@ func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix 
 			most = ", " + f.limit(v.Max)
 		}
 		f.P("%s%s = %s(%s, %s%s)", indent, splitVariable(v), f.helper(".._core.method", "encode_split"),
-			quoted(v.Name), prefix+local(v.Name), most)
+			quoted(v.Name), f.orUnset(v, prefix+local(v.Name)), most)
 	}
 }
 
@@ -189,7 +203,7 @@ func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix 
 func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string) {
 	for _, v := range values {
 		if v.Fraction == nil {
-			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, prefix+local(v.Name), operation))
+			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, f.orUnset(v, prefix+local(v.Name)), operation))
 			continue
 		}
 		f.P("%s%s=%s[0],", indent, local(v.Field.Name), splitVariable(v))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import re
 import ssl
@@ -16,8 +17,10 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 import pytest
+from fitzd import ROOT
 
 from fitzwire import Address, ConfigError, ConnectionRefused, connect, sync
+from fitzwire._core.address import Target, resolve_addresses
 from fitzwire._core.pin import key_of
 from fitzwire.testing import BrokerProcess, ManualClock, TestBroker
 
@@ -39,7 +42,7 @@ def path() -> Iterator[Path]:
         ("fitzs://a,fitz://b", "must not mix"),
         ("fitz://a:1,b:2", "needs its scheme"),
         ("unix://run/a", "absolute/path"),
-        ("unix:a", "absolute/path"),
+        ("unix:a", "expected a URL"),
         ("unix:///a%00", "absolute/path"),
         (f"unix:///{'é' * 54}", "has 109 bytes, and the limit is 10"),
         ("fitzs://sha256:abc@h", "64 hex digits"),
@@ -163,3 +166,39 @@ def test_a_pinned_key_leaves_the_callers_context_alone(binary: Path, tmp_path: P
     for damaged in (indefinite, *(der[:size] for size in range(len(der)))):
         with pytest.raises(ValueError, match="not in DER"):
             key_of(damaged)
+
+
+def meaning(target: Target) -> str:
+    """Writes an address as the vectors do."""
+    if target.socket:
+        return f"unix://{target.socket}"
+    server = f"{target.pin}@{target.server}" if target.pin else target.server
+    if target.websocket:
+        return f"{'wss' if target.tls else 'ws'}://{server}{target.path}"
+    return f"{'tls' if target.tls else 'tcp'}://{server}"
+
+
+def test_addresses_mean_what_the_vectors_of_all_sdks_say() -> None:
+    vectors = json.loads((ROOT / "conformance/vectors/testdata/addresses.json").read_text())
+    assert vectors
+    for vector in vectors:
+        text, tls = vector["text"], vector.get("tls", False)
+        if "means" in vector:
+            assert [meaning(target) for target in resolve_addresses(text, tls)] == vector["means"], text
+            continue
+        with pytest.raises(ConfigError, match=re.escape(vector["error"])) as raised:
+            resolve_addresses(text, tls)
+        assert "secret" not in str(raised.value)
+
+
+def test_a_short_address_means_tls_if_an_option_or_the_environment_configures_it(
+    broker: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for address in f"{broker['http']}/ws", f"{broker['tcp']}\r":
+        monkeypatch.setenv("FITZ_URL", address)
+        sync.connect().close()
+    with pytest.raises(ConnectionRefused):
+        sync.connect(server_name="broker")
+    monkeypatch.setenv("FITZ_CA_FILE", "ca.pem")
+    with pytest.raises(ConnectionRefused):
+        sync.connect()

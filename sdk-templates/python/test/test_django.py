@@ -16,10 +16,12 @@ from importlib import import_module
 from pathlib import Path
 from subprocess import PIPE, STDOUT
 from tempfile import TemporaryDirectory
+from types import ModuleType
 from typing import Any
 
 import django
 import pytest
+from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 from django.tasks import default_task_backend, task, task_backends
@@ -42,7 +44,7 @@ HERE = Path(__file__).resolve().parent
 @pytest.fixture(scope="module")
 def tasks(broker: dict[str, str], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("FITZ_URL", f"tcp://{broker['tcp']}")
+        patch.setenv("FITZ_URL", broker["tcp"])
         patch.setenv("DJANGO_SETTINGS_MODULE", "shop_settings")
         patch.setenv("SHOP_DATABASE", str(tmp_path_factory.mktemp("shop") / "db"))
         patch.setenv("PYTHONPATH", os.pathsep.join([str(HERE / "django_project"), str(HERE.parent / "src")]))
@@ -150,6 +152,8 @@ def test_only_tasks_are_run(tasks: Any, client: fitzwire.sync.Client, queue: str
         "shop.gone.repeat": "cannot be imported",
         "os.getpid": "has no task",
         "this.s": "belongs to no installed app",
+        "services.reports.task": "belongs to no installed app",
+        "tabnanny.check": "belongs to no installed app",
     }
     with worker("--queue", queue):
         for path, reason in reasons.items():
@@ -162,6 +166,68 @@ def test_only_tasks_are_run(tasks: Any, client: fitzwire.sync.Client, queue: str
             result = default_task_backend.get_result(f"{key}-{id}")
             assert (result.status, result.attempts) == ("FAILED", 0) and reason in result.errors[0].traceback
     assert "this" not in sys.modules
+
+
+def test_a_task_outside_the_apps_runs_or_is_rejected(tasks: Any, queue: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    reports = import_module("services.reports")
+    result = reports.monthly.using(queue_name=queue).enqueue()
+    with worker("--queue", queue) as process:
+        assert next_line(process, "SUCCESSFUL", "FAILED")[:2] == ["SUCCESSFUL", result.id]
+
+    def define(name: str) -> Any:
+        """Runs the same source as a module that only this process has."""
+        module = ModuleType(name)
+        monkeypatch.setitem(sys.modules, name, module)
+        exec(Path(str(reports.__file__)).read_text(), vars(module))
+        return module.monthly.using(queue_name=queue)
+
+    with pytest.raises(InvalidTask, match="a worker cannot load it"):
+        define("plugin").enqueue()
+    with monkeypatch.context() as starting:  # as in an app's ready(), which a worker runs too
+        starting.setattr(apps, "ready", False)
+        at_startup = define("early_plugin")
+    assert at_startup.enqueue().status == "READY"
+
+
+@pytest.mark.parametrize("lost", ["request", "late request", "reply", "reply of a task that has run"])
+def test_enqueue_stores_one_job_although_the_connection_is_lost(
+    tasks: Any, client: fitzwire.sync.Client, queue: str, monkeypatch: pytest.MonkeyPatch, lost: str
+) -> None:
+    commit, commits, ids = client.commit, list[fitzwire.Commit](), list[int]()
+    route = default_task_backend.jobs(queue).route
+
+    def losing(parts: fitzwire.Commit) -> list[int]:
+        commits.append(parts)
+        if lost == "late request" and len(commits) == 2:
+            ids.append(commit(commits[0])[0])
+        if len(commits) > 1:
+            return commit(parts)
+        if lost.startswith("reply"):
+            ids.append(commit(parts)[0])
+        if lost.endswith("has run"):
+            with worker("--queue", queue) as process:
+                finished(process)
+        raise fitzwire.ConnectionLost(code="conn.lost", retry="reconnect", outcome="unknown")
+
+    monkeypatch.setattr(client, "commit", losing)
+    result = tasks.repeat.using(queue_name=queue).enqueue("a")
+    _, job_id = job_of(result)
+    assert ids in ([], [job_id])
+    result.refresh()
+    expected = ("SUCCESSFUL", []) if lost.endswith("has run") else ("READY", [job_id])
+    assert (result.status, [job.id for job in client.queue.peek(route)]) == expected
+
+
+def test_a_worker_waits_for_its_broker(tasks: Any, binary: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with TemporaryDirectory() as short:
+        monkeypatch.setenv("FITZ_URL", f"unix://{short}/socket")
+        with worker(stderr=STDOUT) as impatient, worker(stderr=STDOUT) as patient:
+            for process in impatient, patient:
+                assert "socket" in " ".join(next_line(process, "Waiting for the broker"))
+            impatient.terminate()
+            assert impatient.wait() == 0
+            with BrokerProcess(binary=binary, args=[f"--unix={short}/socket"]):
+                assert "serves" in next_line(patient, "Worker")
 
 
 def test_the_task_of_a_killed_worker_runs_again_up_to_a_limit(

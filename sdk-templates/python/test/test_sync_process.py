@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -319,3 +320,44 @@ def test_under_gevent_the_event_loop_is_hidden_and_stays_with_its_process(broker
         print(set(loops), len(loops))
     """
     assert run(broker, program, prelude) == ["None", "1", "{None} 41"]
+
+
+IDLE = """
+import asyncio, os, signal, sys, fitzwire
+
+async def handle(_): ...
+
+async def main():
+    async with fitzwire.connect() as client:
+        if sys.argv[1] == "consumer":
+            await client.queue.consume("queue://idle/a/b", handle)
+        if sys.argv[1] == "worker":
+            await client.rpc.serve("rpc://idle/a/b", handle)
+        if sys.argv[1] == "key":
+            held = await client.kv.hold("kv://idle/a/b", "leader", "", 1)
+            await client.kv.delete(held.route, "leader")
+            await held.wait_lost()
+            await client.kv.hold(held.route, "other", "", 60)  # closing the client loses it
+            return
+        asyncio.get_running_loop().call_soon(os.kill, os.getpid(), signal.SIGTERM)
+        await client.run_until_signal()
+
+asyncio.run(main())
+"""
+
+
+@pytest.mark.parametrize(
+    ("running", "log"),
+    [
+        ("nothing", "waiting for a signal, but no consumer or RPC worker is running\n"),
+        ("consumer", ""),
+        ("worker", ""),
+        ("key", "held key was lost 'kv://idle/a/b' .*'leader'.*kv.hold_lost.*\n"),
+    ],
+)
+def test_a_program_without_logging_hears_of_nothing_to_run_and_of_a_lost_key(
+    broker: dict[str, str], running: str, log: str
+) -> None:
+    command, environment = [sys.executable, "-c", IDLE, running], {**os.environ, "FITZ_URL": broker["tcp"]}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0 and re.fullmatch(log, done.stderr), done.stderr
