@@ -115,14 +115,14 @@ func (f *file) declare(t *descriptor.Type) {
 		f.P("")
 		f.P("/** @internal */")
 		f.P("export function decode%s($r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
-		f.P("  return {")
+		f.P("  return %s({", f.use("../base/stringify.js", "stringifiable"))
 		if pushed {
 			f.P("    kind: 'notice',")
 		}
 		for _, v := range t.Fields {
 			f.P("    %s: %s,", publicName(v), f.decodeField(v))
 		}
-		f.P("  };")
+		f.P("  });")
 		f.P("}")
 	}
 }

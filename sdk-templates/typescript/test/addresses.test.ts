@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,8 @@ import { type TestContext, test } from 'node:test';
 import { connect, type Dial } from '@fitzwire/client';
 import { BrokerProcess, ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { connect as connectBrowser } from '../src/browser.js';
-import { buildBroker } from './fitzd.js';
+import { endpointOf, parseAddresses, type Target } from '../src/core/address.js';
+import { buildBroker, root } from './fitzd.js';
 
 const binary = buildBroker('fitzd');
 const pin = `sha256:${'aB'.repeat(32)}@`;
@@ -23,12 +24,50 @@ function socketPath(t: TestContext): string {
   return join(folder, 'a b%');
 }
 
+/** Writes an address as the vectors do. */
+function meaning(target: Target): string {
+  if (target.socket !== undefined) return `unix://${target.socket}`;
+  const server = `${target.pin === undefined ? '' : `${target.pin}@`}${endpointOf(target)}`;
+  if (!target.webSocket) return `${target.tls ? 'tls' : 'tcp'}://${server}`;
+  return `${target.tls ? 'wss' : 'ws'}://${server}${new URL(target.url).pathname}`;
+}
+
+test('addresses mean what the vectors of all SDKs say (W-25)', () => {
+  const file = new URL('conformance/vectors/testdata/addresses.json', root);
+  const vectors: { text: string; tls?: true; means?: string[]; error?: string }[] = JSON.parse(
+    readFileSync(file, 'utf8'),
+  );
+  assert(vectors.length > 0);
+  for (const { text, tls = false, means, error } of vectors) {
+    const parse = () => parseAddresses(text, { tls }).map(meaning);
+    if (error === undefined) assert.deepEqual(parse(), means, text);
+    else assert.throws(parse, ({ message }: Error) => message.includes(error) && !message.includes('secret'), text);
+  }
+});
+
+test('a short address of the environment means TLS if an option or the environment configures it', async (t) => {
+  await using broker = await BrokerProcess.start({ binary });
+  const { env } = process;
+  t.after(() => {
+    process.env = env;
+  });
+  process.env = { ...env, FITZ_URL: `${new URL(broker.url).host}\r` };
+  await (await connect()).close();
+  await assert.rejects(connect(undefined, { tls: {} }), { code: 'conn.refused' });
+  process.env.FITZ_CA_FILE = 'ca.pem';
+  await assert.rejects(connect(), { code: 'conn.refused' });
+});
+
+test('a browser says that a short address for TCP is not for it', async () => {
+  await assert.rejects(connectBrowser('localhost:1'), { code: 'config.invalid', message: /such as ws:\/\/HOST:4190/ });
+});
+
 test('a bad address names its cause', async () => {
   for (const [url, message] of [
     ['fitzs://a,fitz://b', /must not mix/],
     ['fitz://a:1,b:2', /needs its scheme/],
     ['unix://run/a', /absolute\/path/],
-    ['unix:a', /absolute\/path/],
+    ['unix:a', /expected a URL/],
     ['unix:///a%00', /absolute\/path/],
     [`unix:///${'é'.repeat(54)}`, /has 109 bytes, and the limit is 10/],
     ['fitzs://sha256:abc@h', /64 hex digits/],

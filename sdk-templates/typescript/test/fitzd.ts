@@ -12,7 +12,7 @@ const programs = new Map<string, string>();
 
 /** A running broker. Only fitzd-test has a control port. */
 export interface RealBroker extends AsyncDisposable {
-  readonly addresses: { readonly tcp: string; readonly control: string };
+  readonly addresses: { readonly tcp: string; readonly http: string; readonly control: string };
   stop(): Promise<void>;
 }
 
@@ -32,7 +32,11 @@ export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string
     const controlled = name === 'fitzd-test';
     const args = controlled ? [`--control-file=${file}`, ...flags] : flags;
     const broker = await BrokerProcess.start({ binary: buildBroker(name), args });
-    const addresses = { tcp: new URL(broker.url).host, control: controlled ? readFileSync(file, 'utf8') : '' };
+    const addresses = {
+      tcp: new URL(broker.url).host,
+      http: new URL(broker.webSocketUrl).host,
+      control: controlled ? readFileSync(file, 'utf8') : '',
+    };
     const stop = (): Promise<void> => broker.stop();
     return { addresses, stop, [Symbol.asyncDispose]: stop };
   } finally {

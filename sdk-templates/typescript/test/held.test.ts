@@ -1,5 +1,7 @@
 // Held keys under a clock that the test moves.
+
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import type { FitzEvent } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
@@ -176,4 +178,18 @@ test('invalid arguments of a hold send nothing', async (t) => {
     await assert.rejects(holding(), { code: 'config.invalid', message });
   }
   assert.deepEqual(sent, []);
+});
+
+test('without an event hook the loss of a key is logged, unless its client was closed (K-39)', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {});
+  const { client, on, clock } = await world(t, {}, Capability.kvControl);
+  on(kvHold, () => ({ version: 7n }));
+  on(kvExtend, () => 'kv.hold_lost');
+  on(kvRelease, () => ({ released: true }));
+  const { signal } = await kv(client).hold(route, 'key', 'value', 30_000);
+  await clock.until(once(signal, 'abort'));
+  await kv(client).hold(route, 'other', 'value', 30_000);
+  await clock.until(client.close());
+  const logged = warn.mock.calls.map((call) => call.arguments[0]).join('\n');
+  assert.match(logged, /^fitz: held key was lost: route="kv:.*leaders" key="key" error=".*kv.hold_lost.*"$/);
 });

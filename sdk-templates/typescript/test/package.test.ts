@@ -67,7 +67,7 @@ const options = {
 test('the package, installed into an empty folder, does what its README and its examples say', async (t) => {
   const tarball = run(join(here, '../..'), 'go', ['run', './tools/cmd/sdktest', '--pack', folder, 'typescript']).trim();
   run(folder, join(tools, 'publint'), ['--strict', tarball]);
-  run(folder, join(tools, 'attw'), ['--profile', 'node16', tarball]); // node10 is the resolution of older versions of Node
+  run(folder, join(tools, 'attw'), [tarball]); // also the resolution node10, which --module commonjs selects before TypeScript 6
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "type": "module", "private": true }');
   run(project, 'npm', ['install', '--silent', '--prefer-offline', tarball]);
@@ -91,6 +91,43 @@ test('the package, installed into an empty folder, does what its README and its 
   await worker.interrupt();
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
+
+  const first = readFileSync(join(here, 'test/packaged.ts'), 'utf8');
+  const expectReport = (file: string, address: string): void => {
+    const output = run(folder, process.execPath, [file], { FITZ_URL: address });
+    const { job, record, entry, payload, lent } = JSON.parse(output);
+    assert.match(job.id, /^\d+$/);
+    assert.deepEqual([record.id, entry.value, entry.attachment.size, lent], [job.id, '9007199254740993', '1', false]);
+    assert.match(payload, /"offset":0,/, 'a payload keeps its integers');
+    assert.doesNotMatch(output, /s3cr3t|token/i);
+  };
+
+  await t.test('a program compiles as CommonJS, and can stringify every result', () => {
+    mkdirSync(join(project, 'commonjs'));
+    writeFileSync(join(project, 'commonjs/package.json'), '{}');
+    writeFileSync(join(project, 'commonjs/first.ts'), first);
+    const config = { compilerOptions: { ...options, module: 'CommonJS' } };
+    writeFileSync(join(project, 'commonjs/tsconfig.json'), JSON.stringify(config));
+    run(join(project, 'commonjs'), join(tools, 'tsc'), []);
+    expectReport(join(project, 'commonjs/first.js'), broker.addresses.tcp);
+  });
+
+  await t.test("a program for browsers compiles without Node's types", () => {
+    mkdirSync(join(project, 'web'));
+    writeFileSync(join(project, 'web/page.ts'), `export { connect } from '@fitzwire/client';`);
+    const web = { ...options, module: 'Preserve', lib: [...options.lib, 'DOM'], types: [], typeRoots: [] };
+    writeFileSync(join(project, 'web/tsconfig.json'), JSON.stringify({ compilerOptions: web }));
+    run(join(project, 'web'), join(tools, 'tsc'), []);
+  });
+
+  await t.test('a bundle for Node runs without node_modules, over TCP and WebSocket', () => {
+    const stdin = { contents: first, loader: 'ts', resolveDir: project } as const;
+    for (const format of ['esm', 'cjs'] as const) {
+      const outfile = join(folder, format === 'esm' ? 'bundle.mjs' : 'bundle.cjs');
+      buildSync({ stdin, bundle: true, minify: true, platform: 'node', format, outfile });
+      for (const address of [broker.addresses.tcp, `${broker.addresses.http}/ws`]) expectReport(outfile, address);
+    }
+  });
 
   await t.test('the browser bundle imports nothing of Node and has at most 34 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
@@ -187,6 +224,12 @@ test('the manifest that npm reads from a git URL describes the same package', ()
   const peers = ['peerDependencies', 'peerDependenciesMeta'];
   for (const key of ['name', 'version', 'license', 'type', 'sideEffects', 'engines', 'dependencies', ...peers]) {
     assert.deepEqual(fromGit[key], packed[key], key);
+  }
+  for (const key of ['main', 'types', 'typesVersions']) {
+    assert.equal(
+      JSON.stringify(fromGit[key]),
+      JSON.stringify(packed[key]).replaceAll('dist/', 'generated/typescript/dist/'),
+    );
   }
   const moved = JSON.stringify(packed.exports).replaceAll('./dist/', './generated/typescript/dist/');
   const { './*': anyClient, ...exports } = fromGit.exports;

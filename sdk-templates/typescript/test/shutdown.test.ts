@@ -67,3 +67,18 @@ test('an exit logs what an outbox still holds', async (t) => {
   const producer = program(t, `void queue(client).outbox('queue://shop/mail/exit').put('a'); process.exit();`);
   assert.match(await producer.log, /^fitz: outbox abandoned messages: route=".*exit" count=1 .*exiting"$/m);
 });
+
+test('waiting for a signal with nothing to run is logged (Q-35)', async (t) => {
+  const warning = 'fitz: waiting for a signal, but no consumer or RPC worker is running\n';
+  for (const [start, log] of [
+    ['', warning],
+    [`await queue(client).consume('queue://shop/idle/jobs', () => {});`, ''],
+    [`await (await import('@fitzwire/client/rpc')).rpc(client).serve('rpc://shop/idle/calls', () => '');`, ''],
+  ]) {
+    const worker = program(
+      t,
+      `${start} const ended = client.runUntilSignal(); process.kill(process.pid); await ended;`,
+    );
+    assert.deepEqual([await worker.exit, await worker.log], [[0, null], log]);
+  }
+});

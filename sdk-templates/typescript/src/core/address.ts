@@ -1,5 +1,6 @@
 import { invalid } from '../base/failures.js';
-import { scheme, tcpPort, webSocketPath, webSocketPort } from '../gen/defaults.js';
+import { defaultUrl, scheme, tcpPort, webSocketPath, webSocketPort } from '../gen/defaults.js';
+import { cleanAddress, completeAddress } from './short_address.js';
 
 /** Where a broker is reached. */
 export interface Address {
@@ -37,9 +38,23 @@ export function endpointOf(target: Target): string {
   return target.socket ?? `${host.includes(':') ? `[${host}]` : host}:${target.port}`;
 }
 
-/** Reads one address, or several with commas between them. Any other comma belongs to a URL (W-25). */
-export function parseAddresses(text: string): Target[] {
-  if (typeof text !== 'string') throw invalid('address: the first argument is the url, the second is the options');
+/** What a platform knows about addresses from the environment and the options. */
+export interface AddressDefaults {
+  /** Address from the environment. */
+  readonly url?: string | undefined;
+  /** Whether an address without a scheme means TLS. */
+  readonly tls?: boolean;
+}
+
+/**
+ * Reads one address, or several with commas between them; any other comma belongs to a URL (W-25). Without an address
+ * it reads that of the environment, else the default.
+ */
+export function parseAddresses(given: string | undefined, { url = '', tls = false }: AddressDefaults): Target[] {
+  if (given && typeof given !== 'string') {
+    throw invalid('address: the first argument is the url, the second is the options');
+  }
+  const text = completeAddress(cleanAddress(given || '') || cleanAddress(url) || defaultUrl, tls);
   const list = text.split(/, *(?=[a-z]+:\/\/)/i).map(parsePinned);
   if (list.every(({ tls }) => tls === list[0]?.tls)) return list;
   throw invalid('address: a list must not mix addresses with and without TLS');
@@ -73,11 +88,16 @@ function parseSocket({ host, pathname, search, hash }: URL): Address {
 /** Reads an address. Nothing of a bad one is in the error, because people put secrets into addresses. */
 function parseAddress(text: string): Address {
   if (/^[a-z]+:\/\/[^/?#]*,/i.test(text)) throw invalid('address: each address of a list needs its scheme');
+  // URL rejects an IPv6 zone, leaves out the default port of a scheme, and does not say what is wrong.
+  const authority = text.split('/', 3)[2] ?? '';
+  const zone = /^\[[^\]%]+%25([\w.~-]+)\]/.exec(authority)?.[1];
+  const given = /:(\d+)$/.exec(authority)?.[1];
+  if (Number(given) < 1 || Number(given) > 65535) throw invalid('address: the port must be 1 to 65535');
   let url: URL;
   try {
-    url = new URL(text);
+    url = new URL(zone === undefined ? text : text.replace(`%25${zone}]`, ']'));
   } catch {
-    throw invalid('address: not a URL');
+    throw invalid(authority.startsWith(':') ? 'address: no host' : 'address: not a URL');
   }
   if (url.protocol === 'unix:') return parseSocket(url);
   if (url.protocol === 'quic:') throw invalid(`address: this SDK has no QUIC; use ${scheme}s:// or wss://`);
@@ -91,10 +111,8 @@ function parseAddress(text: string): Address {
     throw invalid('address: only scheme, host, port and the path of a WebSocket are allowed');
   }
   if (!url.hostname) throw invalid('address: no host');
-  const given = /:(\d+)$/.exec(text.split('/', 3)[2] ?? '')?.[1]; // URL leaves out the default port of a scheme
   const port = given === undefined ? (webSocket ? webSocketPort : tcpPort) : Number(given);
-  if (port < 1 || port > 65535) throw invalid('address: the port must be 1 to 65535');
   const path = plain ? webSocketPath : url.pathname;
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  const host = url.hostname.replace(/^\[(.*)\]$/, zone === undefined ? '$1' : `$1%${zone}`);
   return { webSocket, tls, host, port, url: `${url.protocol}//${url.hostname}:${port}${path}` };
 }

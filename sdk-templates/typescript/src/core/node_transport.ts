@@ -1,9 +1,10 @@
 import type { Socket as NetSocket } from 'node:net';
-import WebSocket from 'ws';
 import { violation } from '../base/failures.js';
 import { httpHeaderBytesMax } from '../gen/bounds.js';
 import type { Target } from './address.js';
-import { openSocket, resolved, secureOptions, type TlsOptions } from './node_socket.js';
+import { openSocket, resolved, secureOptions } from './node_socket.js';
+import { WebSocket } from './node_ws.js';
+import type { TlsOptions } from './tls_options.js';
 import type { Dial, Receiver, Transport } from './transport.js';
 import { openWebSocket, type Socket } from './websocket.js';
 
@@ -12,7 +13,8 @@ export function nodeDial(security: TlsOptions | undefined): Dial {
   return async (target: Target, receiver, options) => {
     const secure = secureOptions(target, security);
     if (!target.webSocket) return framed(await openSocket(target, secure, options.signal), receiver, options.maxFrame);
-    const checked = target.pin === undefined ? undefined : await openSocket(target, secure, options.signal);
+    const own = target.pin !== undefined || target.host.includes('%'); // ws can use neither a pin nor an IPv6 zone
+    const checked = own ? await openSocket(target, secure, options.signal) : undefined;
     const socket = new WebSocket(target.url, {
       ...(checked === undefined ? { ...secure, ...resolved(target) } : { createConnection: () => checked }),
       perMessageDeflate: false,

@@ -1,12 +1,12 @@
 import type { Clock } from '../base/clock.js';
-import type { Target } from './address.js';
+import type { AddressDefaults, Target } from './address.js';
 import type { Dial } from './transport.js';
 
 /** Returns the CRC-32 of IEEE, continued from an initial value. */
 export type Crc32 = (data: Uint8Array, initial: number) => number;
 
 /** What a client takes from the platform that it runs on. */
-export interface Platform {
+export interface Platform extends AddressDefaults {
   readonly dial: Dial;
   /** Throws for an address that `dial` cannot reach. */
   readonly check: (target: Target) => void;
@@ -16,8 +16,6 @@ export interface Platform {
   readonly crc32: Crc32;
   /** Part of the owner id that a client has when it is given none (L-10). */
   readonly host: string;
-  /** Address from the environment. */
-  readonly url?: string | undefined;
   /** What differs in a page, whose timers come late while it is in the background. */
   readonly page?: {
     /** How long two calls of timers can be apart. */

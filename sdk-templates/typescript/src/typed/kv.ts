@@ -1,4 +1,5 @@
 import { quoteKey } from '../base/logging.js';
+import { stringifiable } from '../base/stringify.js';
 import type { CallOptions, Client } from '../exports.js';
 import {
   type KvChange,
@@ -52,7 +53,7 @@ export class TypedKv<T> {
   /** Is `get` with the key's version and expiry. */
   async getEntry(key: Uint8Array | string, options: CallOptions = {}): Promise<TypedEntry<T> | undefined> {
     const entry = await this.#kv.getEntry(this.route, key, options);
-    return entry && { ...entry, value: await this.#payload.decode(entry.value, placeOf('kv.get', key)) };
+    return entry && stringifiable({ ...entry, value: await this.#payload.decode(entry.value, placeOf('kv.get', key)) });
   }
 
   /** Sets the value of a key, and returns its new version. */

@@ -1,3 +1,4 @@
+import { stringifiable } from '../base/stringify.js';
 import type { Client } from '../exports.js';
 import { resultKeepMs } from '../gen/defaults.js';
 import {
@@ -112,7 +113,8 @@ export class TypedQueue<T, R = unknown> {
   async #recordOf(operation: string, record: Required<QueueJobRecord<Uint8Array>>): Promise<TypedJobRecord<R>> {
     const stored = record.state === 'completed' && record.result.length > 0;
     const place = { operation, item: `result of job ${record.id}` };
-    return { ...record, result: stored ? await this.#results?.decode(record.result, place) : undefined };
+    const result = stored ? await this.#results?.decode(record.result, place) : undefined;
+    return stringifiable({ ...record, result });
   }
 
   /** Returns the body of a job, for a commit or an outbox. Set `keepFinishedMs` there to keep its result. */

@@ -1,0 +1,21 @@
+// Lets JSON.stringify write the SDK's results. It throws for a bigint, so they write one as a decimal string.
+
+/** Returns a copy of a value's data in which each bigint is a string. Objects of classes stay as they are. */
+export function jsonOf(value: unknown): unknown {
+  if (typeof value === 'bigint') return String(value);
+  if (Array.isArray(value)) return value.map(jsonOf);
+  return value && Object.getPrototypeOf(value) === Object.prototype ? toJSON.call(value) : value;
+}
+
+/** The method of results. It leaves out getters: the `value` of an item that did not decode throws. */
+export function toJSON(this: object): object {
+  const fields = Object.entries(Object.getOwnPropertyDescriptors(this)).filter(([, field]) => field.enumerable);
+  return Object.fromEntries(fields.map(([key, { value }]) => [key, jsonOf(value)]));
+}
+
+const hidden = { value: toJSON, configurable: true, writable: true };
+
+/** Gives a plain result the method `toJSON`. It is not enumerable, so comparisons and copies do not see it. */
+export function stringifiable<T extends object>(result: T): T {
+  return Object.defineProperty(result, 'toJSON', hidden);
+}
