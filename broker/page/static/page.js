@@ -1532,6 +1532,36 @@ var redialFraction = 4;
 var redialMinMs = 100;
 var observerPage = 500;
 
+// ../../generated/typescript/src/core/short_address.ts
+function cleanAddress(text) {
+  const trim = (part) => part.replace(/^[\s\p{Cf}\x85\cZ]+|[\s\p{Cf}\x85\cZ]+$/gu, "");
+  const trimmed = trim(text);
+  return /^("[^"]*"|'[^']*'|“[^”]*”|‘[^’]*’)$/.test(trimmed) ? trim(trimmed.slice(1, -1)) : trimmed;
+}
+function completeAddress(given, tls) {
+  const text = given.replace(/^unix:\/(?=[^/])/i, "unix:///");
+  if (text.includes("://")) {
+    if (text.split("://", 1)[0]?.includes(",")) throw invalid("address: each address of a list needs its scheme");
+    return text;
+  }
+  let inPath = false;
+  const urls = text.split(",").map((piece) => {
+    const url = completeShort(cleanAddress(piece), tls);
+    if (url !== void 0) inPath = piece.includes("/");
+    else if (!inPath) {
+      throw invalid(`address: expected a URL or HOST:PORT, such as ${scheme}://broker or broker:${tcpPort}`);
+    }
+    return url ?? piece;
+  });
+  return urls.join();
+}
+function completeShort(text, tls) {
+  const [, host, port, path = ""] = /^(\[[^\]]+\]|[^\s:/?#@[\]]*)(?::(\d*))?(\/.*)?$/.exec(text) ?? [];
+  if (host === void 0 || !(port || /^(localhost|\d+(\.\d+){3}|\[.+\])$/i.test(host))) return void 0;
+  const plain = path.length > 1 || port === String(webSocketPort) ? "ws" : scheme;
+  return `${plain}${tls ? "s" : ""}://${host ? "" : "localhost"}${text}`;
+}
+
 // ../../generated/typescript/src/core/address.ts
 var schemes = {
   [`${scheme}:`]: [false, false],
@@ -1545,10 +1575,13 @@ function endpointOf(target2) {
   const host = target2.ip ?? target2.host;
   return target2.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target2.port}`;
 }
-function parseAddresses(text) {
-  if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
+function parseAddresses(given, { url = "", tls = false }) {
+  if (given && typeof given !== "string") {
+    throw invalid("address: the first argument is the url, the second is the options");
+  }
+  const text = completeAddress(cleanAddress(given || "") || cleanAddress(url) || defaultUrl, tls);
   const list = text.split(/, *(?=[a-z]+:\/\/)/i).map(parsePinned);
-  if (list.every(({ tls }) => tls === list[0]?.tls)) return list;
+  if (list.every(({ tls: tls2 }) => tls2 === list[0]?.tls)) return list;
   throw invalid("address: a list must not mix addresses with and without TLS");
 }
 function parsePinned(text) {
@@ -1574,11 +1607,15 @@ function parseSocket({ host, pathname, search, hash }) {
 }
 function parseAddress(text) {
   if (/^[a-z]+:\/\/[^/?#]*,/i.test(text)) throw invalid("address: each address of a list needs its scheme");
+  const authority = text.split("/", 3)[2] ?? "";
+  const zone = /^\[[^\]%]+%25([\w.~-]+)\]/.exec(authority)?.[1];
+  const given = /:(\d+)$/.exec(authority)?.[1];
+  if (Number(given) < 1 || Number(given) > 65535) throw invalid("address: the port must be 1 to 65535");
   let url;
   try {
-    url = new URL(text);
+    url = new URL(zone === void 0 ? text : text.replace(`%25${zone}]`, "]"));
   } catch {
-    throw invalid("address: not a URL");
+    throw invalid(authority.startsWith(":") ? "address: no host" : "address: not a URL");
   }
   if (url.protocol === "unix:") return parseSocket(url);
   if (url.protocol === "quic:") throw invalid(`address: this SDK has no QUIC; use ${scheme}s:// or wss://`);
@@ -1592,11 +1629,9 @@ function parseAddress(text) {
     throw invalid("address: only scheme, host, port and the path of a WebSocket are allowed");
   }
   if (!url.hostname) throw invalid("address: no host");
-  const given = /:(\d+)$/.exec(text.split("/", 3)[2] ?? "")?.[1];
   const port = given === void 0 ? webSocket ? webSocketPort : tcpPort : Number(given);
-  if (port < 1 || port > 65535) throw invalid("address: the port must be 1 to 65535");
   const path = plain ? webSocketPath : url.pathname;
-  const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+  const host = url.hostname.replace(/^\[(.*)\]$/, zone === void 0 ? "$1" : `$1%${zone}`);
   return { webSocket, tls, host, port, url: `${url.protocol}//${url.hostname}:${port}${path}` };
 }
 
@@ -2838,7 +2873,7 @@ var Engine = class {
     this.wiring = wiring;
     this.options = options;
     this.hooks = options.hooks;
-    this.#addresses = parseAddresses(url || platform2.url || defaultUrl);
+    this.#addresses = parseAddresses(url, platform2);
     this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform2.clock;
     this.limits = limitsOf(options);
@@ -4121,14 +4156,29 @@ var leaseFeed = {
 };
 var leaseChanged = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChanged);
 
+// ../../generated/typescript/src/base/stringify.ts
+function jsonOf(value) {
+  if (typeof value === "bigint") return String(value);
+  if (Array.isArray(value)) return value.map(jsonOf);
+  return value && Object.getPrototypeOf(value) === Object.prototype ? toJSON.call(value) : value;
+}
+function toJSON() {
+  const fields = Object.entries(Object.getOwnPropertyDescriptors(this)).filter(([, field]) => field.enumerable);
+  return Object.fromEntries(fields.map(([key2, { value }]) => [key2, jsonOf(value)]));
+}
+var hidden = { value: toJSON, configurable: true, writable: true };
+function stringifiable(result) {
+  return Object.defineProperty(result, "toJSON", hidden);
+}
+
 // ../../generated/typescript/src/gen/lease_methods.ts
 function decodeLeaseInfo($r) {
-  return {
+  return stringifiable({
     held: $r.held,
     ownerId: $r.ownerId,
     ttlRemainingMs: $r.ttlRemaining === void 0 ? void 0 : Number($r.ttlRemaining) * 1e3,
     pendingWaiters: $r.pendingWaiters
-  };
+  });
 }
 var LeaseMethods = class {
   #engine;
@@ -6245,7 +6295,7 @@ function upload(engine, route, source2, signal, isBody) {
 async function store(transfer, blocks) {
   const file = await create(transfer, false);
   try {
-    return { id: file.id, size: await fill(transfer, file, blocks) };
+    return stringifiable({ id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {
     transfer.link.drop(file.id);
     throw error;
@@ -6256,18 +6306,22 @@ async function store(transfer, blocks) {
 var Client = class {
   /** The operations on leases. */
   lease;
-  /** @internal */
-  engine;
   /** The operations of domains that are imports of their own, by name. @internal */
   domains = /* @__PURE__ */ new Map();
+  #engine;
+  // private, because JSON.stringify and console.log would show its token
   #runUntilSignal;
   /** Clients are made by `connect`. @internal */
   constructor(platform2, url, options, runUntilSignal) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
-    this.engine = new Engine(platform2, url, options, { leave, barrier });
+    this.#engine = new Engine(platform2, url, options, { leave, barrier });
     this.engine.service(LeaseService);
     this.lease = new LeaseClient(this.engine);
     this.#runUntilSignal = runUntilSignal;
+  }
+  /** @internal */
+  get engine() {
+    return this.#engine;
   }
   /**
    * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
@@ -6456,8 +6510,9 @@ async function connect2(url, options = {}) {
 var platform = {
   dial: async (address2, receiver, options) => openWebSocket(new WebSocket(address2.url), receiver, options),
   crc32,
-  check: ({ webSocket, pin }) => {
-    if (!webSocket) throw invalid("address: a browser connects to ws:// and wss:// only");
+  check: ({ webSocket, host, pin }) => {
+    if (!webSocket) throw invalid("address: a browser connects to ws:// and wss:// only, such as ws://HOST:4190");
+    if (host.includes("%")) throw invalid("address: a browser cannot use an IPv6 zone");
     if (pin !== void 0) throw invalid("address: a browser cannot check a pinned key");
   },
   clock: platformClock(() => performance.now()),

@@ -13,7 +13,8 @@ export * from './exports.js';
 
 /**
  * Opens a client, which stays connected until it is closed. The url is `ws://host:port/path` or, with TLS, `wss://`.
- * For a cluster, give several urls with commas between them.
+ * Without a scheme, `host:4190` and `host:port/path` mean `ws://`. For a cluster, give several urls with commas
+ * between them.
  *
  * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
  * without end. Rejects with `config.invalid` for a bad url or option, `auth.rejected` when the broker refuses the token, and
@@ -30,8 +31,9 @@ const platform = {
   dial: async (address, receiver, options) =>
     openWebSocket(new WebSocket(address.url) as unknown as Socket, receiver, options),
   crc32,
-  check: ({ webSocket, pin }) => {
-    if (!webSocket) throw invalid('address: a browser connects to ws:// and wss:// only');
+  check: ({ webSocket, host, pin }) => {
+    if (!webSocket) throw invalid('address: a browser connects to ws:// and wss:// only, such as ws://HOST:4190');
+    if (host.includes('%')) throw invalid('address: a browser cannot use an IPv6 zone');
     if (pin !== undefined) throw invalid('address: a browser cannot check a pinned key');
   },
   clock: platformClock(() => performance.now()),

@@ -59,20 +59,25 @@ export class Client implements AsyncDisposable {
   /** The operations on leases. */
   readonly lease: LeaseClient;
 
-  /** @internal */ readonly engine: Engine;
   /** The operations of domains that are imports of their own, by name. @internal */
   readonly domains: Map<string, unknown> = new Map();
 
+  readonly #engine: Engine; // private, because JSON.stringify and console.log would show its token
   readonly #runUntilSignal: SignalHandler | undefined;
 
   /** Clients are made by `connect`. @internal */
   constructor(platform: Platform, url: string | undefined, options: ConnectOptions, runUntilSignal?: SignalHandler) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
-    this.engine = new Engine(platform, url, options, { leave, barrier });
+    this.#engine = new Engine(platform, url, options, { leave, barrier });
     // The first service, so that leases are lost before any handler hears that their session has ended.
     this.engine.service(LeaseService);
     this.lease = new LeaseClient(this.engine);
     this.#runUntilSignal = runUntilSignal;
+  }
+
+  /** @internal */
+  get engine(): Engine {
+    return this.#engine;
   }
 
   /**

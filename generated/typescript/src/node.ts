@@ -7,17 +7,18 @@ import { onListening, platformClock } from './base/clock.js';
 import { invalid } from './base/failures.js';
 import { Client } from './client.js';
 import { readTextFile } from './core/node_file.js';
-import { checkSocket, nodeLookup, type TlsOptions } from './core/node_socket.js';
+import { checkSocket, nodeLookup } from './core/node_socket.js';
 import { nodeDial } from './core/node_transport.js';
 import { type ConnectOptions, connectOptions } from './core/options.js';
 import type { Platform } from './core/platform.js';
+import type { TlsOptions } from './core/tls_options.js';
 import { checkOptions } from './core/unknown.js';
 import { tokenBytesMax } from './gen/bounds.js';
-import { tokenFileEnv, urlEnv } from './gen/defaults.js';
+import { tlsEnvs, tokenFileEnv, urlEnv } from './gen/defaults.js';
 import { reportAtExit, runUntilSignal } from './signals.js';
 import { crc32 } from './transfer/crc.js';
 
-export type { TlsOptions } from './core/node_socket.js';
+export type { TlsOptions } from './core/tls_options.js';
 export * from './exports.js';
 
 // Calls share signals, so that more than the ten listeners of which Node warns are usual.
@@ -37,7 +38,8 @@ export interface NodeConnectOptions extends ConnectOptions {
  * Opens a client, which stays connected until it is closed. The url is `fitz://host:port` or `tcp://host:port` for TCP,
  * `ws://host:port/path` for WebSocket, with TLS `fitzs://`, `tls://` or `wss://`, and `unix:///path` for a Unix socket. A
  * port that is left out is that of the default listener. The default is the environment variable FITZ_URL, else a broker
- * on this machine.
+ * on this machine. `host:port` without a scheme means TCP, or WebSocket if it has a path or the port 4190, and TLS if
+ * the option `tls` is given.
  *
  * For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries every
  * address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
@@ -59,6 +61,7 @@ export async function connect(url?: string, options: NodeConnectOptions = {}): P
     crc32: zlib.crc32 ?? crc32, // Node 21 and early versions of 22 lack it
     host: `${hostname()}-${process.pid}`,
     url: process.env[urlEnv],
+    tls: tls !== undefined || tlsEnvs.split(' ').some((name) => process.env[name]),
   };
   const client = new Client(platform, url, token === undefined ? rest : { ...rest, token }, runUntilSignal);
   checkOptions(options, [...connectOptions, 'tokenFile', 'tls'], client.engine);

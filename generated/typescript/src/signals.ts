@@ -26,6 +26,9 @@ export async function runUntilSignal(engine: Engine): Promise<void> {
   };
   const stops = [failed, engine.life].map((signal) => onAbort(signal, () => stopping.resolve()));
   for (const name of signals) process.on(name, onSignal);
+  if (serving(engine) === 0 && !failed.aborted && engine.closed === undefined) {
+    console.warn('fitz: waiting for a signal, but no consumer or RPC worker is running');
+  }
   try {
     await stopping.promise;
     stops.push(engine.clock.setTimer(slowDrainMs, () => logSlowDrain(engine)));
@@ -38,12 +41,16 @@ export async function runUntilSignal(engine: Engine): Promise<void> {
   }
 }
 
+/** Counts the consumers and RPC workers that have not ended. */
+function serving(engine: Engine): number {
+  return engine.service(QueueService).consumers.size + (engine.started<typeof RpcService>('rpc')?.workers.size ?? 0);
+}
+
 /** Logs the unfinished work, because a supervisor may soon kill the process. */
 function logSlowDrain(engine: Engine): void {
-  const { consumers, outboxes } = engine.service(QueueService);
-  const busy = consumers.size + (engine.started<typeof RpcService>('rpc')?.workers.size ?? 0);
+  const { outboxes } = engine.service(QueueService);
   const held = [...outboxes].reduce((sum, outbox) => sum + outbox.size(), 0);
-  const left = `busy consumers: ${busy}, outbox messages: ${held}, connection: ${engine.status.state}`;
+  const left = `busy consumers: ${serving(engine)}, outbox messages: ${held}, connection: ${engine.status.state}`;
   console.warn(`fitz: still draining (${left}); a second signal closes`);
 }
 

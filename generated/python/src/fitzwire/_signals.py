@@ -13,6 +13,7 @@ from ._base.logging import log
 from ._core.engine import Engine
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
+from ._rpc.calls import Rpc
 from ._shutdown import drain
 
 SLOW_DRAIN: Final = 5
@@ -48,6 +49,8 @@ class SignalDrain:
 
     async def run(self) -> None:
         engine, failed = self._engine, self._engine.state(Consumers).failure
+        if not (engine.state(Consumers).running or engine.state(Rpc).workers or failed.done()):
+            log.warning("waiting for a signal, but no consumer or RPC worker is running")
         await first(engine.clock, None, self._requested, failed, engine.life)
         closed = None if self._requested.done() else engine.closed
         for consumer in list(engine.state(Consumers).running):

@@ -7,7 +7,6 @@ import { codeOf, failure, hide, invalid, isUnsent, named, overloaded } from '../
 import type { Backoff, Named, Operation } from '../base/operation.js';
 import { callHook, type FitzEvent, type Hooks, type OperationInfo } from '../base/telemetry.js';
 import {
-  defaultUrl,
   reconnectBackoff,
   reconnectBackoffResetMs,
   redialFraction,
@@ -91,7 +90,7 @@ export class Engine {
     this.wiring = wiring;
     this.options = options;
     this.hooks = options.hooks;
-    this.#addresses = parseAddresses(url || platform.url || defaultUrl);
+    this.#addresses = parseAddresses(url, platform);
     this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform.clock;
     this.limits = limitsOf(options);

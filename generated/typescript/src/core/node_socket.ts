@@ -10,20 +10,7 @@ import * as tls from 'node:tls';
 import { invalid } from '../base/failures.js';
 import type { Target } from './address.js';
 import { readTextFile } from './node_file.js';
-
-/** How connections to addresses with TLS are secured. Files are read anew for every connection. */
-export interface TlsOptions {
-  /** File with certificates in PEM that are trusted instead of those of the machine. */
-  readonly caFile?: string;
-  /** Name that the certificate of the broker must have, instead of the host of the address. */
-  readonly serverName?: string;
-  /** File with a certificate in PEM that is shown to a broker which asks for one. */
-  readonly certFile?: string;
-  /** File with the key of the certificate. */
-  readonly keyFile?: string;
-  /** What else Node can be given. */
-  readonly options?: tls.ConnectionOptions;
-}
+import type { TlsOptions } from './tls_options.js';
 
 /** Throws for a Unix socket that Node cannot reach. It would cut a long path short without an error. */
 export function checkSocket({ socket }: Target): void {

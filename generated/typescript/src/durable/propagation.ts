@@ -4,6 +4,7 @@
 
 import { textBytes } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
+import { stringifiable } from '../base/stringify.js';
 import { callHook, type OperationInfo, type ProcessInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { encodePairs } from '../core/method.js';
@@ -50,7 +51,9 @@ export function handleTraced<T>(
   { route, headers, id: messageId, attempt }: Handled,
   handler: () => T,
 ): T | Promise<T> {
-  const done = hooks?.process && callHook(() => hooks.process?.({ name, route, headers, messageId, attempt, server }));
+  const done =
+    hooks?.process &&
+    callHook(() => hooks.process?.(stringifiable({ name, route, headers, messageId, attempt, server })));
   const within = hooks?.extract && callHook(() => hooks.extract?.(headers));
   const run = typeof within === 'function' ? () => within(handler) as T : handler;
   return typeof done === 'function' ? reportEnd(run, done) : run();

@@ -4,6 +4,7 @@
 
 import { textBytes } from '../base/codec.js';
 import type { OneWay } from '../base/operation.js';
+import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { decodeInstant } from '../core/method.js';
 import { encode } from '../core/session.js';
@@ -31,12 +32,12 @@ export async function entryOf(
   index: number,
   signal: AbortSignal | undefined,
 ): Promise<KvEntry> {
-  return {
+  return stringifiable({
     version,
     value: await bodyOf(engine, route, value, files, signal, index),
     expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined,
     ...attachmentOf(files, index),
-  };
+  });
 }
 
 interface Pair {

@@ -3,6 +3,9 @@
 import { orAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, ownRefusal, textOf } from '../base/failures.js';
+import { quote, quoteKey } from '../base/logging.js';
+import { jsonOf } from '../base/stringify.js';
+import { replacesLog } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import type { CallOptions } from '../core/options.js';
 import { Tenure } from '../core/tenure.js';
@@ -62,17 +65,23 @@ export class Holding extends Tenure<FitzError, unknown> {
     this.afterMargin(() => this.#claims.release(this.claim));
   }
 
-  #end(lost?: FitzError): boolean {
+  /** Returns false if the hold had ended. A loss is logged unless the program caused it by closing the client. */
+  #end(lost?: FitzError, closing = false): boolean {
     if (!this.stop(lost)) return false;
     this.#claims.held.delete(this);
     this.life.abort(lost ?? released);
-    if (lost !== undefined) this.engine.event({ name: 'fitz.lease.lost', route: this.claim.route, error: lost });
+    if (lost === undefined) return true;
+    const { route, key } = this.claim;
+    this.engine.event({ name: 'fitz.lease.lost', route, error: lost });
+    if (!closing && !replacesLog(this.engine.hooks)) {
+      console.warn(`fitz: held key was lost: route=${quote(route)} key=${quoteKey(key)} error=${quote(lost.message)}`);
+    }
     return true;
   }
 
   /** Loses and releases the key because its client closes. */
   close(): void {
-    if (this.#end(holdLost(this.claim, 'the client was closed'))) void this.#claims.release(this.claim);
+    if (this.#end(holdLost(this.claim, 'the client was closed'), true)) void this.#claims.release(this.claim);
   }
 
   /** Ends the hold at once, and waits for the broker. Every call has the result of the one RELEASE. */
@@ -101,6 +110,11 @@ export class HeldKey implements AsyncDisposable {
   constructor(holding: Holding, version: bigint) {
     this.#holding = holding;
     this.version = version;
+  }
+
+  /** @internal */
+  toJSON(): unknown {
+    return jsonOf({ route: this.route, version: this.version, state: this.state });
   }
 
   /** The keyspace. */

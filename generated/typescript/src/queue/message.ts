@@ -3,6 +3,7 @@
 import { orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, invalid, isTransient, isUnsent, named } from '../base/failures.js';
+import { toJSON } from '../base/stringify.js';
 import { checkCommit } from '../commit/check.js';
 import type { Commit } from '../commit/client.js';
 import { checked, copyOf, decodeInstant } from '../core/method.js';
@@ -117,6 +118,11 @@ export class QueueMessage {
     this.#bodyFile = bodyFileOf(files, index);
     this.#session = session;
     this.#delivery = delivery;
+  }
+
+  /** @internal */
+  get toJSON(): () => object {
+    return toJSON;
   }
 
   /** The message as it came, with its reservation token. @internal */

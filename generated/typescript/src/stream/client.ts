@@ -2,6 +2,7 @@
 
 import { invalid, named } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
+import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { ask, checked } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
@@ -110,7 +111,7 @@ export class StreamClient extends StreamMethods {
     const signal = signalOf(options, this.#engine);
     const { metadata } = await this.#describe(streamGetMetadata, route, signal);
     const next = (metadata?.last ?? -1n) + 1n;
-    return {
+    return stringifiable({
       first: metadata?.first ?? next,
       next,
       areaNext: metadata?.areaWatermark ?? 0n,
@@ -118,7 +119,7 @@ export class StreamClient extends StreamMethods {
       maxAgeMs: Number(metadata?.ttlSeconds ?? 0) * 1000,
       maxBatchRecords: Number(metadata?.maxBatchEvents ?? 0),
       maxBatchBytes: Number(metadata?.maxBatchBytes ?? 0),
-    };
+    });
   }
 
   /** Asks for something about one log. The wire would also take a pattern, and answer nothing. */

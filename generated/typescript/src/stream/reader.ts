@@ -3,6 +3,7 @@
 import { codec } from '../base/codec.js';
 import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
+import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { bigintOf, checked, encodeInstant, optionalBigint } from '../core/method.js';
 import { type CallOptions, checkNumber } from '../core/options.js';
@@ -96,7 +97,7 @@ interface Labels {
 
 /** Reads a record of a selector. The layout of the global scope has the fields of every other. */
 export function recordOf(selector: string, route: string, entry: StreamGlobalEntry & Labels): StreamRecord {
-  return {
+  return stringifiable({
     route,
     offset: entry.resourceOffset,
     areaOffset: entry.areaOffset ?? 0n,
@@ -108,7 +109,7 @@ export function recordOf(selector: string, route: string, entry: StreamGlobalEnt
     type: entry.discriminator ?? '',
     headers: decodeHeaders(entry.headers),
     createdAt: new Date(Number(entry.createdAt)),
-  };
+  });
 }
 
 /** Returns a record with the large body and the attachment that its reply names for it. */
@@ -120,7 +121,7 @@ export async function withFiles(
   signal: AbortSignal | undefined,
 ): Promise<StreamRecord> {
   const body = await bodyOf(engine, record.route, record.body, files, signal, index);
-  return { ...record, body, ...attachmentOf(files, index) };
+  return stringifiable({ ...record, body, ...attachmentOf(files, index) });
 }
 
 /** Returns the conditions as the broker takes them, or nothing when there are none. */

@@ -5,6 +5,7 @@
 import type { FitzError } from '../base/error.js';
 import { invalid, ownRefusal } from '../base/failures.js';
 import { needsOf, type Operation } from '../base/operation.js';
+import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import { encode } from '../core/session.js';
@@ -138,7 +139,7 @@ export function bodyFileOf(files: Files, index = 0): WireFile | undefined {
 /** Returns the property `attachment` of an item, or nothing if the item has none. */
 export function attachmentOf(files: Files, index = 0): { readonly attachment: Attachment } | undefined {
   const file = files?.find((one) => one.index === index && !one.isBody);
-  return file && { attachment: { id: file.id, size: file.size } };
+  return file && { attachment: stringifiable({ id: file.id, size: file.size }) };
 }
 
 /** Reads a large body into memory. `heldBytes` were read before, and count for the same limit. */

@@ -5,6 +5,7 @@
 import { orAbort, sleep } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed } from '../base/failures.js';
+import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
 import { whenLate } from '../core/requests.js';
 import type { Session } from '../core/session.js';
@@ -85,7 +86,7 @@ export function upload(
 async function store(transfer: Transfer, blocks: Content): Promise<Attachment> {
   const file = await create(transfer, false);
   try {
-    return { id: file.id, size: await fill(transfer, file, blocks) };
+    return stringifiable({ id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {
     transfer.link.drop(file.id);
     throw error;

@@ -3,6 +3,7 @@
 // JSON that loses nothing in silence. JSON.parse would round a 64-bit integer, and JSON.stringify would write null for
 // NaN and {} for a Map.
 
+import { toJSON } from '../base/stringify.js';
 import { atField, toBase64 } from './forms.js';
 
 /** The most digits of an integer. The largest double has 309, and converting millions would block the event loop. */
@@ -36,7 +37,8 @@ export function writeJson(value: unknown, path: PropertyKey[] = []): string {
     return `"${(value as Date).toISOString()}"`;
   }
   const own = (value as { toJSON?: unknown }).toJSON;
-  const replaced: unknown = typeof own === 'function' ? own.call(value) : value;
+  // The SDK's own results need no replacement, because this codec writes a bigint as a number.
+  const replaced: unknown = typeof own === 'function' && own !== toJSON ? own.call(value) : value;
   if (replaced !== value) return writeJson(replaced, path);
   const writeField = (key: PropertyKey, field: unknown): string => {
     path.push(key);

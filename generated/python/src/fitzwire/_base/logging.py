@@ -40,11 +40,15 @@ def log_event(event: FitzEvent, detail: str, hooked: bool) -> None:
     error, job_failed = event.error, event.name == "fitz.queue.handler_failed"
     warning = WARNINGS.get(event.name)
     level = logging.WARNING if error is not None or warning else logging.DEBUG
+    # A held key has the events of a lease, whose names would mislead the reader of a log.
+    name = event.name.replace("fitz.lease.", "held key ") if event.route.startswith("kv://") else event.name
+    if name == "held key lost":
+        name, warning = "held key was lost", "{error}"
+        if error and isinstance(error.__cause__, FitzError) and error.__cause__.code == "conn.closed":
+            level = logging.DEBUG  # the program has closed the client
     if not log.isEnabledFor(level) or not (log.hasHandlers() or (warning and not hooked)):
         return
     text = (warning or "{error}").format(count=event.count, error=describe(error))
-    # A held key has the events of a lease, whose names would mislead the reader of a log.
-    name = event.name.replace("fitz.lease.", "held key ") if event.route.startswith("kv://") else event.name
     arguments = (name, event.route, detail, one_line(text))
     record = log.makeRecord(log.name, level, __file__, 0, "%s %r%s: %s", arguments, None, extra={"event": event})
     if error is not None and (job_failed or not isinstance(error, FitzError)):

@@ -10,7 +10,8 @@ from typing import Final
 from urllib.parse import SplitResult, unquote_to_bytes, urlsplit
 
 from .._base.failures import invalid
-from .._gen.defaults import SCHEME, TCP_PORT, WEBSOCKET_PATH, WEBSOCKET_PORT
+from .._gen.defaults import DEFAULT_URL, SCHEME, TCP_PORT, TLS_ENVS, URL_ENV, WEBSOCKET_PATH, WEBSOCKET_PORT
+from .short_address import clean_address, complete_address
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,8 +63,15 @@ SCHEMES: Final = {
 """Schemes of addresses: whether they mean a WebSocket, and whether they mean TLS."""
 
 
+def resolve_addresses(given: str | None, tls_options: bool) -> list[Target]:
+    """Reads the address that `connect` was given, else that of the environment, else the default."""
+    text = clean_address(given or "") or clean_address(os.environ.get(URL_ENV, "")) or DEFAULT_URL
+    tls = tls_options or any(os.environ.get(name) for name in TLS_ENVS.split())
+    return parse_addresses(complete_address(text, tls))
+
+
 def parse_addresses(text: str) -> list[Target]:
-    """Reads one address, or several with commas between them. Any other comma belongs to a URL (W-25)."""
+    """Reads one URL, or several with commas between them. Any other comma belongs to a URL (W-25)."""
     targets = [parse_pinned(member) for member in re.split(r", *(?=[A-Za-z]+://)", text)]
     if len({target.tls for target in targets}) > 1:
         raise invalid("address: a list must not mix addresses with and without TLS")
@@ -122,4 +130,5 @@ def parse_address(text: str) -> Target:
         port = WEBSOCKET_PORT if websocket else TCP_PORT
     if port == 0:
         raise invalid("address: the port must be 1 to 65535")
-    return Target(websocket, tls, url.hostname, port, WEBSOCKET_PATH if plain else url.path)
+    host = url.hostname.replace("%25", "%", 1)  # an IPv6 zone
+    return Target(websocket, tls, host, port, WEBSOCKET_PATH if plain else url.path)

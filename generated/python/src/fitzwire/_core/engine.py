@@ -22,7 +22,6 @@ from .._base.operation import Backoff, Named, Operation
 from .._base.telemetry import FitzEvent, OperationInfo, ProcessInfo, overridden
 from .._gen.bounds import RECORD_VALUE_MAX
 from .._gen.defaults import (
-    DEFAULT_URL,
     GAP_BACKOFF,
     RECONNECT_BACKOFF,
     RECONNECT_BACKOFF_RESET,
@@ -31,11 +30,10 @@ from .._gen.defaults import (
     RETRY_ATTEMPTS,
     RETRY_BACKOFF,
     TOKEN_BACKOFF,
-    URL_ENV,
 )
 from .._gen.names import ConnState, OperationName
 from .._gen.session import Goaway
-from .address import Target, parse_addresses
+from .address import Target, resolve_addresses
 from .dial import Outcome, Place, Race
 from .options import DefaultLimit, Options, default_owner, seconds_of
 from .service import Service
@@ -89,9 +87,8 @@ class Engine:
         close: Callable[[Engine], Coroutine[Any, Any, None]],
     ) -> None:
         """leave finishes the work of a session after GOAWAY, until an instant. close ends the client."""
-        options._check()  # pyright: ignore[reportPrivateUsage]
-        self.options = options
-        self._addresses = parse_addresses(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
+        self.options = options = options._check()  # pyright: ignore[reportPrivateUsage]
+        self._addresses = resolve_addresses(options.url, options.ssl is not None or options.server_name is not None)
         if options.dial is not dial and any(address.pin for address in self._addresses):
             raise invalid("address: the option dial cannot check a pinned key")
         self.server: str = ",".join(address.server for address in self._addresses)

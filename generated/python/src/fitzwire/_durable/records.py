@@ -28,10 +28,10 @@ class StreamEntry:
     """A record that is to be appended. A text is stored as UTF-8."""
 
     body: Data
-    metadata: Data = b""
-    type: str = ""
+    metadata: Data | None = b""
+    type: str | None = ""
     """What the filter of a read or a consumer looks at."""
-    headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
+    headers: Mapping[str, str] | None = field(default_factory=dict[str, str], hash=False)
     """Strings that readers and consumers get with the record: at most 24 (stream_headers_max), and 3 KiB in all."""
 
 
@@ -39,10 +39,12 @@ def new_record(entry: StreamEntry) -> wire.StreamNewRecord:
     check_type("entry", entry, StreamEntry)
     check_type("type", entry.type or "", str)
     return wire.StreamNewRecord(
-        metadata=bytes_of(entry.metadata, "metadata"),
+        metadata=b"" if entry.metadata is None else bytes_of(entry.metadata, "metadata"),
         body=bytes_of(entry.body),
         discriminator=entry.type or "",
-        headers=None if entry.headers == {} else encode_headers(wire.StreamHeader, entry.headers),
+        headers=None
+        if entry.headers is None or entry.headers == {}
+        else encode_headers(wire.StreamHeader, entry.headers),
     )
 
 

@@ -13,7 +13,7 @@ from ..sync._connection import Domain
 class BlockingKvMethods(Domain):
     """The generated methods of the blocking kv client."""
 
-    def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta = 0, buffered: bool = False, wait: Seconds | timedelta | None = None) -> int:
+    def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta | None = 0, buffered: bool | None = False, wait: Seconds | timedelta | None = None) -> int:
         """Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
         decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
         time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if

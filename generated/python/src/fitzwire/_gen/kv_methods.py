@@ -23,7 +23,7 @@ class KvMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta = 0, buffered: bool = False, wait: Seconds | timedelta | None = None) -> int:
+    async def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta | None = 0, buffered: bool | None = False, wait: Seconds | timedelta | None = None) -> int:
         """Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
         decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
         time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if
@@ -45,7 +45,7 @@ class KvMethods:
                 route=route,
                 key=_bytes_of(key, "key"),
                 amount=amount,
-                ttl=_encode_duration("ttl", ttl, 1) or None,
+                ttl=_encode_duration("ttl", (0 if ttl is None else ttl), 1) or None,
                 buffered=buffered or None,
                 wait=None if wait is None else _encode_duration("wait", wait, 1),
             )

@@ -28,7 +28,7 @@ from .queue_methods import (
 class BlockingQueueMethods(Domain):
     """The generated methods of the blocking queue client."""
 
-    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
+    def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -86,7 +86,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
 
-    def submit(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+    def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
         """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
         used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
         capability job_control.
@@ -144,7 +144,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.submit(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
 
-    def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueReceipt:
+    def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
         from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves
         its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
@@ -168,7 +168,7 @@ class BlockingQueueMethods(Domain):
         entries = self._evaluated(entries)
         return self._connection.run(lambda _client: _client.queue.send_many(route=route, entries=entries, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime))
 
-    def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueBatchSubmission:
+    def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0) -> QueueBatchSubmission:
         """Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
         conn.unsupported if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
@@ -190,7 +190,7 @@ class BlockingQueueMethods(Domain):
         entries = self._evaluated(entries)
         return self._connection.run(lambda _client: _client.queue.submit_many(route=route, entries=entries, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime))
 
-    def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> Items[QueueMessageInfo]:
+    def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int | None = 0) -> Items[QueueMessageInfo]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
         moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches
         it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
@@ -202,7 +202,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size))
 
-    def cancel(self, route: str, message_id: int, *, force: bool = False) -> None:
+    def cancel(self, route: str, message_id: int, *, force: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -273,7 +273,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.info(route=route))
 
-    def purge(self, route: str, *, finished_only: bool = False) -> int:
+    def purge(self, route: str, *, finished_only: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.

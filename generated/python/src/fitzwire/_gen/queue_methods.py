@@ -119,41 +119,41 @@ class QueueEntry:
 
     body: Data
     """The message. The limit is the client's body_max (sdk_body_max by default)."""
-    delay: Seconds | timedelta = 0
+    delay: Seconds | timedelta | None = 0
     """How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
     Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
     (queue_delay_secs_max). The default is 0.
     """
-    headers: Mapping[str, str] = _field(default_factory=_dict[str, str])
+    headers: Mapping[str, str] | None = _field(default_factory=_dict[str, str])
     """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
     empty.
     """
-    max_attempts: int = 0
+    max_attempts: int | None = 0
     """After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
     The minimum is 1. The default is unset, and zero selects it.
     """
-    expires_after: Seconds | timedelta = 0
+    expires_after: Seconds | timedelta | None = 0
     """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
     delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
     needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
     unset, and zero selects it.
     """
-    priority: int = 0
+    priority: int | None = 0
     """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
     -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
     the capability job_control.
     """
-    group: str = ""
+    group: str | None = ""
     """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
     (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
     capability job_control.
     """
-    unique: str = ""
+    unique: str | None = ""
     """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
     128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
     lacks the capability job_control.
     """
-    replace: bool = False
+    replace: bool | None = False
     """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
     capability job_control.
@@ -171,13 +171,13 @@ class QueueEntry:
 
 def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
     _check_type("entry", v, QueueEntry)
-    _split_delay = _encode_split("delay", v.delay, QUEUE_DELAY_SECS_MAX)
-    _split_expires_after = _encode_split("expires_after", v.expires_after, QUEUE_DELAY_SECS_MAX)
+    _split_delay = _encode_split("delay", (0 if v.delay is None else v.delay), QUEUE_DELAY_SECS_MAX)
+    _split_expires_after = _encode_split("expires_after", (0 if v.expires_after is None else v.expires_after), QUEUE_DELAY_SECS_MAX)
     return WireQueueEntry(
         body=_bytes_of(v.body, "body"),
         delay=_split_delay[0],
         delay_fraction=_split_delay[1],
-        headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", v.headers)) or None,
+        headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", (NO_ENTRIES if v.headers is None else v.headers))) or None,
         max_attempts=v.max_attempts or None,
         expires_after=_split_expires_after[0],
         expires_after_fraction=_split_expires_after[1],
@@ -504,7 +504,7 @@ class QueueMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -561,21 +561,21 @@ class QueueMethods:
         attachments gets it.
         """
         with _naming(QUEUE_ENQUEUE, route):
-            _split_delay = _encode_split("delay", delay, QUEUE_DELAY_SECS_MAX)
-            _split_expires_after = _encode_split("expires_after", expires_after, QUEUE_DELAY_SECS_MAX)
+            _split_delay = _encode_split("delay", (0 if delay is None else delay), QUEUE_DELAY_SECS_MAX)
+            _split_expires_after = _encode_split("expires_after", (0 if expires_after is None else expires_after), QUEUE_DELAY_SECS_MAX)
             _request = WireQueueEnqueueRequest(
                 route=route,
                 body=_bytes_of(body, "body"),
                 delay=_split_delay[0],
                 delay_fraction=_split_delay[1],
-                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
+                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", (NO_ENTRIES if headers is None else headers))) or None,
                 max_attempts=max_attempts or None,
                 expires_after=_split_expires_after[0],
                 expires_after_fraction=_split_expires_after[1],
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", (0 if key_lifetime is None else key_lifetime), 1000) or None,
                 priority=priority or None,
                 group=group or None,
                 unique=unique or None,
@@ -586,7 +586,7 @@ class QueueMethods:
         _reply = await _ask_sending(self._engine, QUEUE_ENQUEUE, _request, attachment)
         return _reply.message_id
 
-    async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+    async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
         """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
         used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
         capability job_control.
@@ -643,21 +643,21 @@ class QueueMethods:
         attachments gets it.
         """
         with _naming(QUEUE_ENQUEUE_as_SUBMIT, route):
-            _split_delay = _encode_split("delay", delay, QUEUE_DELAY_SECS_MAX)
-            _split_expires_after = _encode_split("expires_after", expires_after, QUEUE_DELAY_SECS_MAX)
+            _split_delay = _encode_split("delay", (0 if delay is None else delay), QUEUE_DELAY_SECS_MAX)
+            _split_expires_after = _encode_split("expires_after", (0 if expires_after is None else expires_after), QUEUE_DELAY_SECS_MAX)
             _request = WireQueueEnqueueRequest(
                 route=route,
                 body=_bytes_of(body, "body"),
                 delay=_split_delay[0],
                 delay_fraction=_split_delay[1],
-                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
+                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", (NO_ENTRIES if headers is None else headers))) or None,
                 max_attempts=max_attempts or None,
                 expires_after=_split_expires_after[0],
                 expires_after_fraction=_split_expires_after[1],
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", (0 if key_lifetime is None else key_lifetime), 1000) or None,
                 priority=priority or None,
                 group=group or None,
                 unique=unique or None,
@@ -667,7 +667,7 @@ class QueueMethods:
             )
         return _queue_submission_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_as_SUBMIT, _request, attachment))
 
-    async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueReceipt:
+    async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
         from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves
         its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
@@ -695,11 +695,11 @@ class QueueMethods:
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", (0 if key_lifetime is None else key_lifetime), 1000) or None,
             )
         return _queue_receipt_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, _request))
 
-    async def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueBatchSubmission:
+    async def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0) -> QueueBatchSubmission:
         """Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
         conn.unsupported if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
@@ -725,11 +725,11 @@ class QueueMethods:
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", (0 if key_lifetime is None else key_lifetime), 1000) or None,
             )
         return _queue_batch_submission_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY, _request))
 
-    async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> AsyncGenerator[QueueMessageInfo, None]:
+    async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int | None = 0) -> AsyncGenerator[QueueMessageInfo, None]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
         moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches
         it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
@@ -756,7 +756,7 @@ class QueueMethods:
             for _one in _page.messages:
                 yield _queue_message_info_decode(_one)
 
-    async def cancel(self, route: str, message_id: int, *, force: bool = False) -> None:
+    async def cancel(self, route: str, message_id: int, *, force: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -862,7 +862,7 @@ class QueueMethods:
             )
         return _queue_info_decode(await self._engine.ask(QUEUE_INFO, _request))
 
-    async def purge(self, route: str, *, finished_only: bool = False) -> int:
+    async def purge(self, route: str, *, finished_only: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.

@@ -51,7 +51,7 @@ class BlockingScheduleMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.schedule.list())
 
-    def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
+    def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live

@@ -72,8 +72,8 @@ def encode_schedule_entry(operation: Named, v: ScheduleEntry) -> WireScheduleEnt
         return WireScheduleEntry(
             route=_encode_route(_parse_route, SCHEDULE_ROUTES, v.route),
             cron=v.cron,
-            payload=_bytes_of(v.payload, "payload"),
-            mode=WireScheduleDeliveryMode.SINGLE if v.single else WireScheduleDeliveryMode.BROADCAST,
+            payload=_bytes_of((b"" if v.payload is None else v.payload), "payload"),
+            mode=WireScheduleDeliveryMode.SINGLE if (False if v.single is None else v.single) else WireScheduleDeliveryMode.BROADCAST,
         )
 
 
@@ -273,7 +273,7 @@ class ScheduleMethods:
             for _one in _page.entries:
                 yield _schedule_entry_decode(_one)
 
-    async def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
+    async def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
@@ -329,7 +329,7 @@ class ScheduleMethods:
                 time_zone=time_zone or None,
                 single=single or None,
                 max_attempts=max_attempts or None,
-                expires_after=_encode_duration("expires_after", expires_after, 1) or None,
+                expires_after=_encode_duration("expires_after", (0 if expires_after is None else expires_after), 1) or None,
                 priority=priority or None,
                 group=group or None,
                 unique=unique or None,

@@ -42,7 +42,7 @@ class BlockingStreamMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.stream.locate(selector=selector, since=since))
 
-    def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
+    def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
         """Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
         durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It
         needs read access to the streams and consume access to the queue, and send access too unless the consumer
@@ -69,7 +69,7 @@ class BlockingStreamMethods(Domain):
         except_types = self._evaluated(except_types)
         return self._connection.run(lambda _client: _client.stream.create_consumer(queue=queue, selector=selector, order=order, types=types, except_types=except_types, type_prefix=type_prefix, window=window, start=start, since=since))
 
-    def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0) -> None:
+    def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0) -> None:
         """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
         default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
         area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.

@@ -195,7 +195,7 @@ class StreamMethods:
             )
         return _stream_location_decode(await self._engine.ask(STREAM_LOCATE, _request))
 
-    async def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
+    async def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
         """Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
         durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It
         needs read access to the streams and consume access to the queue, and send access too unless the consumer
@@ -223,8 +223,8 @@ class StreamMethods:
                 queue=queue,
                 selector=selector,
                 order=None if order is None else _encode_word("order", order, WireStreamConsumerOrder),
-                types=tuple(_one for _one in _encode_items("types", types)) or None,
-                except_types=tuple(_one for _one in _encode_items("except_types", except_types)) or None,
+                types=tuple(_one for _one in _encode_items("types", (() if types is None else types))) or None,
+                except_types=tuple(_one for _one in _encode_items("except_types", (() if except_types is None else except_types))) or None,
                 type_prefix=type_prefix or None,
                 window=window or None,
                 start=None if start is None else _encode_word("start", start, WireStreamConsumerStart),
@@ -232,7 +232,7 @@ class StreamMethods:
             )
         await self._engine.ask(STREAM_CREATE_CONSUMER, _request)
 
-    async def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0) -> None:
+    async def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0) -> None:
         """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
         default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
         area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
@@ -255,8 +255,8 @@ class StreamMethods:
                 queue=queue,
                 selector=selector,
                 order=None if order is None else _encode_word("order", order, WireStreamConsumerOrder),
-                types=tuple(_one for _one in _encode_items("types", types)) or None,
-                except_types=tuple(_one for _one in _encode_items("except_types", except_types)) or None,
+                types=tuple(_one for _one in _encode_items("types", (() if types is None else types))) or None,
+                except_types=tuple(_one for _one in _encode_items("except_types", (() if except_types is None else except_types))) or None,
                 type_prefix=type_prefix or None,
                 window=window or None,
             )

@@ -43,7 +43,7 @@ class KvClient(KvMethods):
             await transaction.confirm()
 
     @asynccontextmanager
-    async def update(self, route: str, *, buffered: bool = False) -> AsyncGenerator[KvTransaction, None]:
+    async def update(self, route: str, *, buffered: bool | None = False) -> AsyncGenerator[KvTransaction, None]:
         """Runs the block of an `async with` in a read-write transaction, and commits it unless the block raises.
 
         A route has one writer at a time. The others wait in the broker, first come, first served, at most for the
@@ -53,6 +53,7 @@ class KvClient(KvMethods):
         The success follows the flush, so that no crash takes the commit back. With buffered it comes before; a crash
         may then take back the commits of the last storage_flush_ms, each as a whole.
         """
+        buffered = False if buffered is None else buffered
         with transacting(self._engine, KV_UPDATE, route) as transaction:
             id = await begin(transaction, wire.KvTxMode.READ_WRITE)
             yield KvTransaction(transaction, id)
@@ -76,7 +77,7 @@ class KvClient(KvMethods):
         return await read_keys(self._engine, route, keys)
 
     async def put(
-        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, key: Data, value: Data, *, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> None:
         """Sets the value of a key, and clears its time to live.
 
@@ -84,6 +85,7 @@ class KvClient(KvMethods):
 
         attachment: A payload from `Client.upload` that is stored with the value. A later write of the key replaces it.
         """
+        buffered = False if buffered is None else buffered
         await write_key(self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered, attachment=attachment)
 
     async def set(
@@ -94,7 +96,7 @@ class KvClient(KvMethods):
         *,
         ttl: Seconds | timedelta | None = None,
         if_version: int | None = None,
-        buffered: bool = False,
+        buffered: bool | None = False,
         attachment: Attachment | None = None,
     ) -> int:
         """Sets the value of a key like `put`, and returns its new version.
@@ -103,6 +105,7 @@ class KvClient(KvMethods):
         if_version: The version that the key must have, or 0 if it must be absent. Otherwise nothing changes, and the
         call raises `KvVersionConflict`. None sets no condition.
         """
+        buffered = False if buffered is None else buffered
         return await write_key(
             self._engine,
             wire.KvVerb.PUT,
@@ -116,17 +119,20 @@ class KvClient(KvMethods):
         )
 
     async def insert(
-        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, key: Data, value: Data, *, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> None:
         """Sets the value of an absent key like `put`. If the key is present, it raises `kv.key_exists`."""
+        buffered = False if buffered is None else buffered
         await write_key(self._engine, wire.KvVerb.INSERT, route, key, value, buffered=buffered, attachment=attachment)
 
-    async def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
+    async def delete(self, route: str, key: Data, *, buffered: bool | None = False) -> None:
         """Removes a key, if it is present. It waits and commits like `put`."""
+        buffered = False if buffered is None else buffered
         await write_key(self._engine, wire.KvVerb.REMOVE, route, key, b"", buffered=buffered)
 
-    async def delete_if(self, route: str, key: Data, version: int, *, buffered: bool = False) -> None:
+    async def delete_if(self, route: str, key: Data, version: int, *, buffered: bool | None = False) -> None:
         """Removes a key that has a version. Otherwise nothing changes, and it raises `KvVersionConflict`."""
+        buffered = False if buffered is None else buffered
         with naming(WRITES[wire.KvVerb.REMOVE], route):
             check_number("version", version, 0, None)  # None must not turn into an unconditional delete
         await write_key(self._engine, wire.KvVerb.REMOVE, route, key, b"", buffered=buffered, if_version=version)
@@ -138,7 +144,7 @@ class KvClient(KvMethods):
         prefix: Data | None = None,
         start: Data | None = None,
         end: Data | None = None,
-        reverse: bool = False,
+        reverse: bool | None = False,
         page_size: int | None = None,
     ) -> AsyncGenerator[KvPair, None]:
         """Is `KvTransaction.scan` in a view of its own: what others write meanwhile is not seen.
@@ -146,17 +152,19 @@ class KvClient(KvMethods):
         The view lasts until a read is cancelled or the generator is exhausted, closed or dropped, at most for
         kv_tx_age_ms.
         """
+        reverse = False if reverse is None else reverse
         # Not `view`: at the end of the event loop its generator could be closed before this one.
         with transacting(self._engine, KV_VIEW, route) as transaction:
             tx = KvTransaction(transaction, await begin(transaction, wire.KvTxMode.READ_ONLY))
             async for pair in tx.scan(prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size):
                 yield pair
 
-    def watch(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
+    def watch(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields a hint with the route for every commit to a keyspace that matches a pattern such as `kv://acme/*/*`.
 
         The subscription is restored and has gaps, like one to notices.
         """
+        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, HINTS, pattern, buffer))
 
     def watch_prefix(self, route: str, prefix: Data) -> AsyncGenerator[list[KvChange], None]:
@@ -179,7 +187,7 @@ class KvClient(KvMethods):
         ttl: Seconds | timedelta,
         *,
         wait: Seconds | timedelta | None = None,
-        on_lost: OnLost = "cancel",
+        on_lost: OnLost | None = "cancel",
     ) -> Opening[HeldKey]:
         """Waits until a key is absent, inserts it, and keeps it alive until it is released.
 
@@ -193,4 +201,5 @@ class KvClient(KvMethods):
         cancelled, and zero tries once. A wait that ends while the client is disconnected raises `request.timeout`.
         on_lost: Whether the loss of the key cancels the block of an `async with`, as for a lease.
         """
+        on_lost = "cancel" if on_lost is None else on_lost
         return Opening(hold(self._engine, route, key, value, ttl, wait, on_lost))

@@ -127,13 +127,14 @@ class KvTransaction:
         prefix: Data | None = None,
         start: Data | None = None,
         end: Data | None = None,
-        reverse: bool = False,
+        reverse: bool | None = False,
         page_size: int | None = None,
     ) -> AsyncGenerator[KvPair, None]:
         """Yields the pairs with the prefix and start <= key < end, in ascending order or in reverse (K-33).
 
         An empty end is none. It asks for at most page_size pairs at a time, by default for what fits a reply.
         """
+        reverse = False if reverse is None else reverse
         with naming(self._tx.op, self._route):
             if page_size is not None:
                 check_number("page_size", page_size, 1, KV_SCAN_PAGE_MAX)

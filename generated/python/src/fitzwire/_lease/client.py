@@ -34,21 +34,23 @@ class LeaseClient(LeaseMethods):
         route: str,
         *,
         ttl: Seconds | timedelta,
-        wait: Seconds | timedelta = ACQUIRE_WAIT,
+        wait: Seconds | timedelta | None = ACQUIRE_WAIT,
         owner_id: str | None = None,
         auto_renew: bool = True,
-        on_lost: OnLost = "cancel",
+        on_lost: OnLost | None = "cancel",
     ) -> Opening[Lease]:
         """Takes the lease of a concrete route, and waits in line while another owner holds it.
 
         Await it, or hold the lease for the time of a block with `async with`, which on_lost is for. When the call is
         cancelled, no lease is left behind. ttl and wait are whole seconds; without auto_renew the lease ends with its
-        ttl unless `extend` is called.
+        ttl unless `extend` is called. Unlike for other options, None does not select its default: it counts as False.
 
         Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
         released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
         tail of the line (L-101).
         """
+        wait = ACQUIRE_WAIT if wait is None else wait
+        on_lost = "cancel" if on_lost is None else on_lost
         return Opening(self._acquire(route, ttl, wait, owner_id, auto_renew, on_lost))
 
     async def try_acquire(
@@ -58,9 +60,10 @@ class LeaseClient(LeaseMethods):
         ttl: Seconds | timedelta,
         owner_id: str | None = None,
         auto_renew: bool = True,
-        on_lost: OnLost = "cancel",
+        on_lost: OnLost | None = "cancel",
     ) -> Lease | None:
         """Takes the lease unless it is held, by another owner or by this client."""
+        on_lost = "cancel" if on_lost is None else on_lost
         try:
             return await self._acquire(route, ttl, 0, owner_id, auto_renew, on_lost)
         except FitzError as error:
@@ -74,7 +77,7 @@ class LeaseClient(LeaseMethods):
         """
         return Pager(lambda: LeasePages(self._engine, self._engine, str(selector), page_size, cursor))
 
-    def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[Subscription]:
+    def subscribe(self, selector: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Opening[Subscription]:
         """Yields every change of the leases that match a selector.
 
         The subscription ends with SubscriptionLost when a change may have been missed: on a disconnect, when the broker
@@ -82,6 +85,7 @@ class LeaseClient(LeaseMethods):
         subscribe and list again, or use an observer, which does both. For a reader that awaits other things between
         changes, the buffer must hold the largest burst, such as all leases of a worker that dies.
         """
+        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         subscribing = self._subscribe(str(selector), buffer)
         return Opening(self._engine.operation(LEASE_SUBSCRIBE, str(selector), subscribing))
 

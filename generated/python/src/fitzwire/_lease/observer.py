@@ -48,21 +48,21 @@ if TYPE_CHECKING:
 class ObserveOptions(TypedDict, total=False):
     """How to observe."""
 
-    expected_ttl: Seconds | timedelta
+    expected_ttl: Seconds | timedelta | None
     """The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of it
     between `reconcile_min` and `reconcile_max`, and of `reconcile_max` when it is not given.
     """
-    reconcile_min: Seconds | timedelta
-    reconcile_max: Seconds | timedelta
-    reconcile_jitter: float
+    reconcile_min: Seconds | timedelta | None
+    reconcile_max: Seconds | timedelta | None
+    reconcile_jitter: float | None
     """Relative spread of the intervals."""
-    page_size: int
+    page_size: int | None
     """Items on a page of a listing."""
-    change_buffer: int
+    change_buffer: int | None
     """Changes that are kept for each loop over `changes`."""
-    include_renewals: bool
+    include_renewals: bool | None
     """Changes include renewals, as far as listings show them."""
-    max_items: int
+    max_items: int | None
     """Leases that may match; more end the observer."""
 
 
@@ -72,8 +72,9 @@ HOUR: Final = 3600.0
 class Settings:
     """The options with their defaults, after a look at their ranges."""
 
-    def __init__(self, options: ObserveOptions) -> None:
-        unknown = options.keys() - ObserveOptions.__annotations__.keys()
+    def __init__(self, given: ObserveOptions) -> None:
+        options: dict[str, Any] = {name: value for name, value in given.items() if value is not None}
+        unknown = given.keys() - ObserveOptions.__annotations__.keys()
         if unknown:
             raise TypeError(f"observe() got an unexpected keyword argument {min(unknown)!r}")
         least = self._time("reconcile_min", options.get("reconcile_min", RECONCILE_MIN), 1.0, HOUR)

@@ -41,12 +41,13 @@ class NoticeClient(NoticeMethods):
         op = Named(name=name, domain=NOTICE_PUBLISH.domain)
         return await self._engine.operation(op, "", self._engine.state(Publisher).flush())
 
-    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
 
         When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
         back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
         """
+        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, NOTICES, pattern, buffer))
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:

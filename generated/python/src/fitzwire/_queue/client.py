@@ -50,10 +50,10 @@ class QueueClient(QueueMethods):
         self,
         selector: str,
         *,
-        count: int = 1,
-        wait: Seconds | timedelta = 0,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        attachments: bool = False,
+        count: int | None = 1,
+        wait: Seconds | timedelta | None = 0,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        attachments: bool | None = False,
     ) -> list[QueueMessage]:
         """Reserves at most count messages of the queues that match a selector, by priority and then oldest first.
 
@@ -62,6 +62,10 @@ class QueueClient(QueueMethods):
 
         attachments: Also receives messages that have an attachment. By default they wait for a client that asks.
         """
+        count = 1 if count is None else count
+        wait = 0 if wait is None else wait
+        reservation = QUEUE_RESERVATION if reservation is None else reservation
+        attachments = False if attachments is None else attachments
         with naming(RECEIVE, selector):
             check_number("count", count, 1, QUEUE_BATCH_MAX)
             seconds = check_seconds("wait", wait, 0, None)
@@ -83,13 +87,13 @@ class QueueClient(QueueMethods):
         selector: str,
         handler: QueueHandler,
         *,
-        concurrency: int = QUEUE_CONCURRENCY,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        prefetch: int = 0,
+        concurrency: int | None = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
-        attachments: bool = False,
-        complete_on_return: bool = False,
-        stop_when_stuck: bool = False,
+        attachments: bool | None = False,
+        complete_on_return: bool | None = False,
+        stop_when_stuck: bool | None = False,
     ) -> Opening[QueueConsumer]:
         """Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`.
 
@@ -108,6 +112,12 @@ class QueueClient(QueueMethods):
         stop_when_stuck: Stops the consumer with `consumer.stuck` when every slot is held by a handler that ignores its
         timeout. By default that is logged each minute.
         """
+        concurrency = QUEUE_CONCURRENCY if concurrency is None else concurrency
+        reservation = QUEUE_RESERVATION if reservation is None else reservation
+        prefetch = 0 if prefetch is None else prefetch
+        attachments = False if attachments is None else attachments
+        complete_on_return = False if complete_on_return is None else complete_on_return
+        stop_when_stuck = False if stop_when_stuck is None else stop_when_stuck
 
         async def start() -> QueueConsumer:
             with naming(RECEIVE, selector):
@@ -132,11 +142,11 @@ class QueueClient(QueueMethods):
         self,
         route: str,
         *,
-        full: OutboxFull = "block",
-        level: Level = "stored",
-        max_messages: int = OUTBOX_MESSAGES,
-        max_bytes: int = OUTBOX_BYTES,
-        in_doubt: OutboxInDoubt = "resend",
+        full: OutboxFull | None = "block",
+        level: Level | None = "stored",
+        max_messages: int | None = OUTBOX_MESSAGES,
+        max_bytes: int | None = OUTBOX_BYTES,
+        in_doubt: OutboxInDoubt | None = "resend",
     ) -> Outbox:
         """Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet.
 
@@ -149,11 +159,12 @@ class QueueClient(QueueMethods):
         """
         return Outbox(self._engine, outbox_terms(route, full, level, max_messages, max_bytes, in_doubt))
 
-    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
 
         The subscription is restored and has gaps, like one to notices. A consumer does not need it.
         """
+        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, HINTS, pattern, buffer))
 
     async def _receive(self, request: wire.QueueTakeRequest) -> list[Reserved]:

@@ -286,13 +286,14 @@ class QueueMessage:
             (self._job or self._reserved).check_open()
         return await (self._job or self._reserved).commit(commit)
 
-    async def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
+    async def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0) -> None:
         """Ends this attempt as failed, and returns once that is durable.
 
         The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
         backoff. After its last attempt it becomes a dead letter. The reason is the next delivery's `last_error`, and is
         cut to 1024 bytes.
         """
+        delay = 0 if delay is None else delay
         with naming(wire.QUEUE_SETTLE, self.route):
             check_type("reason", reason, str)
             await self._settle(QueueOutcome.RETRY, reason, delay_ms(delay) or None)

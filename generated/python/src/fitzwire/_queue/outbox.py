@@ -19,6 +19,7 @@ from .._core.window import Data
 from .._durable.levels import Level, level_of
 from .._durable.propagation import injected, with_headers
 from .._gen.commit import CommitLevel
+from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
 from .._gen.session import Capability
 from .outbox_batches import OUTBOX, Held
@@ -64,8 +65,18 @@ class OutboxTerms:
 
 
 def outbox_terms(
-    route: str, full: OutboxFull, level: Level, max_messages: int, max_bytes: int, in_doubt: OutboxInDoubt
+    route: str,
+    full: OutboxFull | None,
+    level: Level | None,
+    max_messages: int | None,
+    max_bytes: int | None,
+    in_doubt: OutboxInDoubt | None,
 ) -> OutboxTerms:
+    full = "block" if full is None else full
+    level = "stored" if level is None else level
+    max_messages = OUTBOX_MESSAGES if max_messages is None else max_messages
+    max_bytes = OUTBOX_BYTES if max_bytes is None else max_bytes
+    in_doubt = "resend" if in_doubt is None else in_doubt
     with naming(OUTBOX, route):
         check(OUTBOX, route)
         for name, word, words in ("full", full, get_args(OutboxFull)), ("in_doubt", in_doubt, get_args(OutboxInDoubt)):

@@ -79,7 +79,12 @@ class RpcClient(RpcMethods):
         return frames(self._engine, route, body, limit, upload, download, headers, joined=False)
 
     def serve(
-        self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False
+        self,
+        pattern: str,
+        handler: RpcHandler,
+        *,
+        concurrency: int | None = RPC_CONCURRENCY,
+        attachments: bool | None = False,
     ) -> Opening[RpcWorker]:
         """Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`.
 
@@ -88,6 +93,8 @@ class RpcClient(RpcMethods):
 
         attachments: Also takes calls that have an attachment. By default they go to other workers, or fail.
         """
+        concurrency = RPC_CONCURRENCY if concurrency is None else concurrency
+        attachments = False if attachments is None else attachments
         serving = self._serve(pattern, handler, concurrency, bool(attachments))
         return Opening(self._engine.operation(RPC_SERVE, pattern, serving))
 

@@ -84,7 +84,7 @@ class StreamClient(StreamMethods):
     """Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`."""
 
     async def append(
-        self, route: str, *entries: StreamEntry, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, *entries: StreamEntry, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first.
 
@@ -95,25 +95,27 @@ class StreamClient(StreamMethods):
 
         attachment: A payload from `Client.upload` that is stored with the record. It needs exactly one entry.
         """
+        buffered = False if buffered is None else buffered
         return await append(self._engine, route, entries, buffered, attachment=attachment)
 
-    def writer(self, route: str, offset: int, *, buffered: bool = False) -> StreamWriter:
+    def writer(self, route: str, offset: int, *, buffered: bool | None = False) -> StreamWriter:
         """Returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent."""
+        buffered = False if buffered is None else buffered
         return StreamWriter(self._engine, route, offset, buffered)
 
     def read(
         self,
         selector: str,
         *,
-        from_: int = 0,
+        from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
-        from_end: bool = False,
+        from_end: bool | None = False,
         since: datetime | None = None,
         data_id: int | None = None,
-        fail_on_removed: bool = False,
+        fail_on_removed: bool | None = False,
     ) -> StreamReader:
         """Returns a reader that ends behind the last record of the logs that match a selector: `stream://acme/orders/*`.
 
@@ -129,6 +131,9 @@ class StreamClient(StreamMethods):
         fail_on_removed: Raises `stream.records_removed` at records that were removed before they were read. By default
         the reader skips them and logs a warning.
         """
+        from_ = 0 if from_ is None else from_
+        from_end = False if from_end is None else from_end
+        fail_on_removed = False if fail_on_removed is None else fail_on_removed
         reading = Reading(
             selector=selector,
             from_=from_,
@@ -148,20 +153,23 @@ class StreamClient(StreamMethods):
         self,
         selector: str,
         *,
-        from_: int = 0,
+        from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
-        from_end: bool = False,
+        from_end: bool | None = False,
         since: datetime | None = None,
         data_id: int | None = None,
-        fail_on_removed: bool = False,
+        fail_on_removed: bool | None = False,
     ) -> StreamReader:
         """Is `read` with a reader that waits for further records.
 
         It misses and repeats none, also over reconnects and restarts of the broker, and ends only with an error (S-62).
         """
+        from_ = 0 if from_ is None else from_
+        from_end = False if from_end is None else from_end
+        fail_on_removed = False if fail_on_removed is None else fail_on_removed
         reading = Reading(
             selector=selector,
             from_=from_,
@@ -186,13 +194,13 @@ class StreamClient(StreamMethods):
         order: StreamConsumerOrder | None = None,
         start: StreamConsumerStart | None = None,
         since: Instant | None = None,
-        types: Iterable[str] = (),
-        except_types: Iterable[str] = (),
-        type_prefix: str = "",
-        window: int = 0,
-        concurrency: int = QUEUE_CONCURRENCY,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        prefetch: int = 0,
+        types: Iterable[str] | None = (),
+        except_types: Iterable[str] | None = (),
+        type_prefix: str | None = "",
+        window: int | None = 0,
+        concurrency: int | None = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
     ) -> Opening[QueueConsumer]:
         """Handles each record of the logs that match a selector as a job of a queue, which replicas can share.
@@ -209,6 +217,13 @@ class StreamClient(StreamMethods):
         the oldest record, and the jobs of each log run one at a time, in order.
         concurrency, reservation, prefetch, timeout: As for `QueueClient.consume`.
         """
+        types = () if types is None else types
+        except_types = () if except_types is None else except_types
+        type_prefix = "" if type_prefix is None else type_prefix
+        window = 0 if window is None else window
+        concurrency = QUEUE_CONCURRENCY if concurrency is None else concurrency
+        reservation = QUEUE_RESERVATION if reservation is None else reservation
+        prefetch = 0 if prefetch is None else prefetch
 
         async def begin() -> QueueConsumer:
             with naming(wire.STREAM_CREATE_CONSUMER, selector):

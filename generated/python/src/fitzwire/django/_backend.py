@@ -13,10 +13,11 @@ from django.tasks.base import Task, TaskResult, TaskResultStatus
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 
-from fitzwire import Commit, QueueEntry
+from fitzwire import QueueEntry
 from fitzwire.typed import sync as typed
 
-from ._lookup import find_task, missing_task, task_of
+from ._enqueue import Submission
+from ._lookup import check_loadable, missing_task, note_definition, task_of
 from ._records import RESULT_ID, Call, Failure, State, as_json, stored_time
 from ._settings import Settings, read_settings
 
@@ -64,11 +65,12 @@ class FitzBackend(BaseTaskBackend):
         super().validate_task(task)
         if not task.queue_name:
             raise InvalidTask("queue_name must not be empty.")
+        note_definition(task)  # Django validates each task when it is defined
 
     def enqueue(self, task: Task[P, R], args: list[Any], kwargs: dict[str, Any]) -> TaskResult[P, R]:
-        """Stores the job and its state together, and returns once they are durable."""
+        """Stores the job and its state together, and returns once they are durable. It resends after a lost reply."""
         self.validate_task(task)
-        find_task(task.module_path)  # a worker must be able to find it
+        check_loadable(task.module_path)
         now, run_after = datetime.now(UTC), stored_time(task.run_after)
         call = Call(
             key=secrets.token_hex(16),
@@ -89,8 +91,8 @@ class FitzBackend(BaseTaskBackend):
             max_attempts=self.settings.max_attempts,
         )
         ttl = deferral + KEEP_UNFINISHED + self.settings.keep_results
-        commit = Commit().send(jobs.route, entry).put(self.states.route, call.key, self.states.encode(state), ttl=ttl)
-        job_id, _ = self.settings.client.commit(commit)
+        submission = Submission(self.settings.client, self.states, state, jobs.route, entry)
+        job_id = submission.store(ttl, self.settings.keep_results)
         result = state.to_result(task, self.alias, job_id)
         task_enqueued.send(type(self), task_result=result)
         return cast("TaskResult[P, R]", result)

@@ -60,6 +60,8 @@ class State:
     worker_ids: list[str] = field(default_factory=list[str])
     errors: list[Failure] = field(default_factory=list[Failure])
     return_value: Any = None
+    job_id: int = 0
+    """A worker records it, for an `enqueue` that has lost its reply."""
 
     def to_result(self, task: Task[..., Any], backend: str, job_id: int) -> TaskResult[..., Any]:
         result = TaskResult(

@@ -22,6 +22,7 @@ from fitzwire import Commit, FitzError, Unauthorized
 from fitzwire.sync import QueueMessage
 
 from ._backend import FINISHED, KEEP_UNFINISHED, FitzBackend
+from ._enqueue import is_transient
 from ._lookup import task_of
 from ._records import Call, Failure, State, as_json
 
@@ -58,14 +59,14 @@ class Worker:
     def _start(self, call: Call, message: QueueMessage) -> State | None:
         """Returns the state of a task that is to run. If that cannot be recorded, it postpones the job instead."""
         try:
-            return self._record_attempt(call)
+            return self._record_attempt(call, message.id)
         except FitzError as error:
             if not is_transient(error) and not isinstance(error, Unauthorized):
                 raise
             log.warning("job %d of %r cannot start yet: %s", message.id, message.route, error)
             return message.snooze(START_PAUSE)  # a failure would use up the attempts of a task that has never run
 
-    def _record_attempt(self, call: Call) -> State | None:
+    def _record_attempt(self, call: Call, job_id: int) -> State | None:
         """Returns None if a worker that had lost its reservation has finished the task."""
         backend, now = self._backend, datetime.now(UTC)
         entry = backend.states.get_entry(call.key)
@@ -74,6 +75,7 @@ class Worker:
             return None
         state.status, state.started_at, state.last_attempted_at = TaskResultStatus.RUNNING, state.started_at or now, now
         state.worker_ids.append(self.id)
+        state.job_id = job_id
         ttl = KEEP_UNFINISHED + backend.settings.keep_results
         backend.states.set(call.key, state, ttl=ttl, if_version=0 if entry is None else entry.version, buffered=True)
         return state
@@ -128,8 +130,3 @@ class Worker:
                     warned = True
                 time.sleep(STORE_PAUSE)
         task_finished.send_robust(type(backend), task_result=state.to_result(task, backend.alias, message.id))
-
-
-def is_transient(error: FitzError) -> bool:
-    """Whether storing a result may succeed later, in this worker or after a redelivery."""
-    return error.retry in ("backoff", "immediate", "reconnect") or error.code in ("request.timeout", "conn.closed")

@@ -109,7 +109,7 @@ class Client(GeneratedDomains):
 
 @dataclass(kw_only=True, eq=False)
 class BlockingOptions(Options):
-    lazy: bool = False
+    lazy: bool | None = False
 
 
 def taking(

@@ -90,7 +90,7 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
         prefix: Data | None = None,
         start: Data | None = None,
         end: Data | None = None,
-        reverse: bool = False,
+        reverse: bool | None = False,
         page_size: int | None = None,
     ) -> Items[KvPair]:
         """Yields the pairs with the prefix and start <= key < end, in ascending order or in reverse."""
@@ -108,7 +108,7 @@ class KvClient(BlockingKvMethods):
         yield from self._transact(lambda client: client.kv.view(route))
 
     @contextmanager
-    def update(self, route: str, *, buffered: bool = False) -> Generator[KvTransaction, None, None]:
+    def update(self, route: str, *, buffered: bool | None = False) -> Generator[KvTransaction, None, None]:
         """Runs a `with` block in a read-write transaction, and commits it unless the block raises.
 
         The commit returns after fsync unless buffered is true. After an error with the outcome `unknown`, or Ctrl-C at
@@ -147,7 +147,7 @@ class KvClient(BlockingKvMethods):
         return self._connection.run(lambda client: client.kv.get_many(route, keys))
 
     def put(
-        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, key: Data, value: Data, *, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> None:
         """Sets the value of a key, and clears its time to live."""
         self._connection.run(lambda client: client.kv.put(route, key, value, buffered=buffered, attachment=attachment))
@@ -160,7 +160,7 @@ class KvClient(BlockingKvMethods):
         *,
         ttl: Seconds | timedelta | None = None,
         if_version: int | None = None,
-        buffered: bool = False,
+        buffered: bool | None = False,
         attachment: Attachment | None = None,
     ) -> int:
         """Sets the value of a key and returns its new version. `fitzwire.KvClient.set` describes the options."""
@@ -171,18 +171,18 @@ class KvClient(BlockingKvMethods):
         )
 
     def insert(
-        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, key: Data, value: Data, *, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> None:
         """Sets the value of an absent key. Otherwise it raises `kv.key_exists`."""
         self._connection.run(
             lambda client: client.kv.insert(route, key, value, buffered=buffered, attachment=attachment)
         )
 
-    def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
+    def delete(self, route: str, key: Data, *, buffered: bool | None = False) -> None:
         """Removes a key, if it is present."""
         self._connection.run(lambda client: client.kv.delete(route, key, buffered=buffered))
 
-    def delete_if(self, route: str, key: Data, version: int, *, buffered: bool = False) -> None:
+    def delete_if(self, route: str, key: Data, version: int, *, buffered: bool | None = False) -> None:
         """Removes a key that has a version. Otherwise it raises `KvVersionConflict`."""
         self._connection.run(lambda client: client.kv.delete_if(route, key, version, buffered=buffered))
 
@@ -193,7 +193,7 @@ class KvClient(BlockingKvMethods):
         prefix: Data | None = None,
         start: Data | None = None,
         end: Data | None = None,
-        reverse: bool = False,
+        reverse: bool | None = False,
         page_size: int | None = None,
     ) -> Items[KvPair]:
         """Runs `KvTransaction.scan` in a view of its own, which lasts until the iterator is exhausted or closed."""
@@ -203,7 +203,7 @@ class KvClient(BlockingKvMethods):
             )
         )
 
-    def watch(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+    def watch(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with the route for every commit to a keyspace that matches a pattern."""
         return NoticeSubscription(self._connection.run(lambda client: client.kv.watch(pattern, buffer=buffer)))
 

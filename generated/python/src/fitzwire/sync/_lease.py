@@ -86,7 +86,7 @@ class LeaseClient(BlockingLeaseMethods):
         route: str,
         *,
         ttl: Seconds | timedelta,
-        wait: Seconds | timedelta = ACQUIRE_WAIT,
+        wait: Seconds | timedelta | None = ACQUIRE_WAIT,
         owner_id: str | None = None,
         auto_renew: bool = True,
     ) -> Lease:
@@ -118,7 +118,7 @@ class LeaseClient(BlockingLeaseMethods):
         """Lists the leases that match a selector. Nothing is sent before a loop."""
         return Pager(self._connection, selector, page_size, cursor)
 
-    def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Subscription:
+    def subscribe(self, selector: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Subscription:
         """Yields every change of the leases that match a selector. Unlike an observer, it ends with the session."""
         return Subscription(self._connection.run(lambda client: client.lease.subscribe(selector, buffer=buffer)))
 

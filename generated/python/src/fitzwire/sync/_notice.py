@@ -32,6 +32,6 @@ class NoticeClient(BlockingNoticeMethods):
         """Waits until the broker has handled all earlier notices, and returns those rejected since the last flush."""
         return self._connection.run(lambda client: client.notice.flush())
 
-    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields the notices whose routes match a pattern. With more than buffer unread, the oldest are dropped."""
         return NoticeSubscription(self._connection.run(lambda client: client.notice.subscribe(pattern, buffer=buffer)))

@@ -73,7 +73,7 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Stores the parts of a commit and completes the message, all or nothing. Returns the parts' results."""
         return self._loop.run(lambda: self._inner.commit(commit))
 
-    def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
+    def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0) -> None:
         """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff."""
         self._loop.run(lambda: self._inner.retry(reason, delay=delay))
 
@@ -137,10 +137,10 @@ class QueueClient(BlockingQueueMethods):
         self,
         selector: str,
         *,
-        count: int = 1,
-        wait: Seconds | timedelta = 0,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        attachments: bool = False,
+        count: int | None = 1,
+        wait: Seconds | timedelta | None = 0,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        attachments: bool | None = False,
     ) -> list[QueueMessage]:
         """Reserves up to count messages, waiting up to wait for the first. Complete each one."""
         messages = self._connection.run(
@@ -156,13 +156,13 @@ class QueueClient(BlockingQueueMethods):
         selector: str,
         handler: QueueHandler,
         *,
-        concurrency: int = QUEUE_CONCURRENCY,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        prefetch: int = 0,
+        concurrency: int | None = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
-        attachments: bool = False,
-        complete_on_return: bool = False,
-        stop_when_stuck: bool = False,
+        attachments: bool | None = False,
+        complete_on_return: bool | None = False,
+        stop_when_stuck: bool | None = False,
     ) -> QueueConsumer:
         """Starts a consumer whose handler runs in up to concurrency threads, and returns at once.
 
@@ -190,16 +190,16 @@ class QueueClient(BlockingQueueMethods):
         self,
         route: str,
         *,
-        full: OutboxFull = "block",
-        level: Level = "stored",
-        max_messages: int = OUTBOX_MESSAGES,
-        max_bytes: int = OUTBOX_BYTES,
-        in_doubt: OutboxInDoubt = "resend",
+        full: OutboxFull | None = "block",
+        level: Level | None = "stored",
+        max_messages: int | None = OUTBOX_MESSAGES,
+        max_bytes: int | None = OUTBOX_BYTES,
+        in_doubt: OutboxInDoubt | None = "resend",
     ) -> Outbox:
         """Returns an outbox for a queue. `fitzwire.QueueClient.outbox` describes the options."""
         return ProcessOutbox(self._connection, outbox_terms(route, full, level, max_messages, max_bytes, in_doubt))
 
-    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with route and backlog whenever a message becomes ready in a matching queue."""
         return NoticeSubscription(self._connection.run(lambda client: client.queue.subscribe(pattern, buffer=buffer)))
 

@@ -114,7 +114,12 @@ class RpcClient(BlockingRpcMethods):
         )
 
     def serve(
-        self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False
+        self,
+        pattern: str,
+        handler: RpcHandler,
+        *,
+        concurrency: int | None = RPC_CONCURRENCY,
+        attachments: bool | None = False,
     ) -> RpcWorker:
         """Registers a handler that runs in up to concurrency threads, and returns once the broker has confirmed."""
         check_handler(handler)

@@ -12,7 +12,7 @@ from ._notice import NoticeSubscription
 class ScheduleClient(BlockingScheduleMethods):
     """The blocking form of `fitzwire.ScheduleClient`."""
 
-    def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+    def subscribe(self, selector: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields the occurrences whose routes match a selector, with the payload as body."""
         inner = self._connection.run(lambda client: client.schedule.subscribe(selector, buffer=buffer))
         return NoticeSubscription(inner)

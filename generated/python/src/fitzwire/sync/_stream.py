@@ -70,14 +70,14 @@ class StreamClient(BlockingStreamMethods):
     """The blocking form of `fitzwire.StreamClient`."""
 
     def append(
-        self, route: str, *entries: StreamEntry, buffered: bool = False, attachment: Attachment | None = None
+        self, route: str, *entries: StreamEntry, buffered: bool | None = False, attachment: Attachment | None = None
     ) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first."""
         return self._connection.run(
             lambda client: client.stream.append(route, *entries, buffered=buffered, attachment=attachment)
         )
 
-    def writer(self, route: str, offset: int, *, buffered: bool = False) -> StreamWriter:
+    def writer(self, route: str, offset: int, *, buffered: bool | None = False) -> StreamWriter:
         """Returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent."""
         return StreamWriter(self._connection.get(lambda client: client.stream.writer(route, offset, buffered=buffered)))
 
@@ -85,15 +85,15 @@ class StreamClient(BlockingStreamMethods):
         self,
         selector: str,
         *,
-        from_: int = 0,
+        from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
-        from_end: bool = False,
+        from_end: bool | None = False,
         since: datetime | None = None,
         data_id: int | None = None,
-        fail_on_removed: bool = False,
+        fail_on_removed: bool | None = False,
     ) -> StreamReader:
         """Returns a reader that starts at the position from_ and ends after the last record of the matching logs."""
         reading = Reading(
@@ -115,15 +115,15 @@ class StreamClient(BlockingStreamMethods):
         self,
         selector: str,
         *,
-        from_: int = 0,
+        from_: int | None = 0,
         types: Sequence[str] | None = None,
         except_types: Sequence[str] | None = None,
         type_prefix: str | None = None,
         page_size: int | None = None,
-        from_end: bool = False,
+        from_end: bool | None = False,
         since: datetime | None = None,
         data_id: int | None = None,
-        fail_on_removed: bool = False,
+        fail_on_removed: bool | None = False,
     ) -> StreamReader:
         """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects."""
         reading = Reading(
@@ -150,13 +150,13 @@ class StreamClient(BlockingStreamMethods):
         order: StreamConsumerOrder | None = None,
         start: StreamConsumerStart | None = None,
         since: Instant | None = None,
-        types: Iterable[str] = (),
-        except_types: Iterable[str] = (),
-        type_prefix: str = "",
-        window: int = 0,
-        concurrency: int = QUEUE_CONCURRENCY,
-        reservation: Seconds | timedelta = QUEUE_RESERVATION,
-        prefetch: int = 0,
+        types: Iterable[str] | None = (),
+        except_types: Iterable[str] | None = (),
+        type_prefix: str | None = "",
+        window: int | None = 0,
+        concurrency: int | None = QUEUE_CONCURRENCY,
+        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
+        prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
     ) -> QueueConsumer:
         """Handles each record of the matching logs as a job of a queue, in up to concurrency threads.

@@ -61,10 +61,10 @@ class TestBroker:
     url: str = f"{SCHEME}://test"
     """What `connect` is given."""
 
-    def __init__(self, clock: Clock | None = None, latency: Callable[[], Seconds] = lambda: 0) -> None:
+    def __init__(self, clock: Clock | None = None, latency: Callable[[], Seconds] | None = None) -> None:
         """The clock is that of the clients. latency returns for how long a message is on its way."""
         self.clock: Clock = clock or Clock()
-        self.latency = latency
+        self.latency: Callable[[], Seconds] = latency or (lambda: 0)
         self.links: set[Link] = set()
         self.leases: Leases = Leases(self.clock)
         self.notices: Notices = Notices()

@@ -36,7 +36,7 @@ class BrokerProcess:
     websocket_url: str
     """Address of the WebSocket listener, or empty without one."""
 
-    def __init__(self, *, binary: str | os.PathLike[str] | None = None, args: Sequence[str] = ()) -> None:
+    def __init__(self, *, binary: str | os.PathLike[str] | None = None, args: Sequence[str] | None = ()) -> None:
         """Starts fitzd with further arguments, and blocks until it accepts connections.
 
         With `--unix=PATH` among them the broker listens on that socket and on no port.
@@ -48,7 +48,7 @@ class BrokerProcess:
         with ExitStack() as cleanup:
             folder = Path(cleanup.enter_context(TemporaryDirectory(prefix="fitzd-")))
             addresses, log = folder / "addresses.json", folder / "log"
-            process = spawn(program, [f"--addresses-file={addresses}", *args], log)
+            process = spawn(program, [f"--addresses-file={addresses}", *(args or ())], log)
             cleanup.enter_context(process)  # closes its standard input, and waits
             cleanup.callback(process.kill)
             late = time.monotonic() + START_TIMEOUT

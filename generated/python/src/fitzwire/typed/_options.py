@@ -17,7 +17,7 @@ Duration: TypeAlias = Seconds | timedelta
 
 
 class Delete(TypedDict, total=False):
-    buffered: bool
+    buffered: bool | None
 
 
 class Append(Delete, total=False):
@@ -30,69 +30,69 @@ class Set(Append, total=False):
 
 
 class SendMany(Delete, total=False):
-    key: str
-    sequence: int
-    key_lifetime: Duration
+    key: str | None
+    sequence: int | None
+    key_lifetime: Duration | None
 
 
 class Send(SendMany, Append, total=False):
-    delay: Duration
-    headers: Mapping[str, str]
-    max_attempts: int
-    expires_after: Duration
-    priority: int
-    group: str
-    unique: str
-    replace: bool
+    delay: Duration | None
+    headers: Mapping[str, str] | None
+    max_attempts: int | None
+    expires_after: Duration | None
+    priority: int | None
+    group: str | None
+    unique: str | None
+    replace: bool | None
     keep_finished: Duration | None
     run_at: datetime | None
 
 
 class Handling(TypedDict, total=False):
-    concurrency: int
-    reservation: Duration
-    prefetch: int
+    concurrency: int | None
+    reservation: Duration | None
+    prefetch: int | None
     timeout: Duration | None
 
 
 class Consume(Handling, total=False):
-    attachments: bool
-    complete_on_return: bool
-    stop_when_stuck: bool
+    attachments: bool | None
+    complete_on_return: bool | None
+    stop_when_stuck: bool | None
 
 
 class ConsumeStream(Handling, total=False):
     order: StreamConsumerOrder | None
     start: StreamConsumerStart | None
     since: datetime | None
-    types: Iterable[str]
-    except_types: Iterable[str]
-    type_prefix: str
-    window: int
+    types: Iterable[str] | None
+    except_types: Iterable[str] | None
+    type_prefix: str | None
+    window: int | None
 
 
 class Read(TypedDict, total=False):
-    from_: int
+    from_: int | None
     types: Sequence[str] | None
     except_types: Sequence[str] | None
     type_prefix: str | None
     page_size: int | None
-    from_end: bool
+    from_end: bool | None
     since: datetime | None
     data_id: int | None
-    fail_on_removed: bool
+    fail_on_removed: bool | None
 
 
 class Scan(TypedDict, total=False):
     prefix: Data | None
     start: Data | None
     end: Data | None
-    reverse: bool
+    reverse: bool | None
     page_size: int | None
 
 
 class Subscribe(TypedDict, total=False):
-    buffer: int
+    buffer: int | None
 
 
 class Call(TypedDict, total=False):
@@ -103,5 +103,5 @@ class Call(TypedDict, total=False):
 
 
 class Serve(TypedDict, total=False):
-    concurrency: int
-    attachments: bool
+    concurrency: int | None
+    attachments: bool | None

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import signal
-from typing import Any
+import time
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Final
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.tasks import DEFAULT_TASK_BACKEND_ALIAS, task_backends
@@ -14,7 +17,11 @@ from django.tasks.signals import task_finished
 from fitzwire import FitzError
 
 from ..._backend import FitzBackend
+from ..._enqueue import is_transient
 from ..._worker import Worker
+
+CONNECT_PAUSE: Final = 1
+"""Seconds between attempts to reach the broker at the start."""
 
 
 class Command(BaseCommand):
@@ -62,7 +69,7 @@ class Command(BaseCommand):
         previous = signal.signal(signal.SIGTERM, signal.default_int_handler)
         try:
             for queue in queues:
-                queue.consume(worker.handle, concurrency=concurrency)
+                self._wait_for_broker(partial(queue.consume, worker.handle, concurrency=concurrency))
             if verbosity > 0:
                 self._print(f"Worker {worker.id} serves {', '.join(queue.route for queue in queues)}")
             backend.settings.client.run_until_signal()
@@ -70,6 +77,21 @@ class Command(BaseCommand):
             backend.settings.client.drain()
         finally:
             signal.signal(signal.SIGTERM, previous)
+
+    def _wait_for_broker(self, start: Callable[[], object]) -> None:
+        """Repeats a call until the broker answers, and prints each new cause. A rejected token is final."""
+        reported = None
+        while True:
+            try:
+                start()
+                return
+            except FitzError as error:
+                if error.code == "conn.closed" or not is_transient(error):
+                    raise
+                if str(error) != reported:
+                    reported = str(error)
+                    self.stderr.write(f"Waiting for the broker: {reported}")
+            time.sleep(CONNECT_PAUSE)
 
     def _report(self, task_result: TaskResult[..., Any], **_: object) -> None:
         """Prints an outcome, because Django's default logging shows none unless DEBUG is set."""
