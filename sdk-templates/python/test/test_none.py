@@ -72,7 +72,8 @@ async def call_with_nones(owner: object, scheme: str, stack: AsyncExitStack, blo
     methods = list(methods_of(type(owner)))
     assert methods
     for name, function in methods:
-        place, handler = route(scheme), print if blocking else handle
+        place = route(scheme) + ("/run" if scheme == "schedule" else "")
+        handler = print if blocking else handle
         required: dict[str, Any] = {
             **dict.fromkeys(("route", "selector", "pattern"), place),
             **dict.fromkeys(("key", "value", "body", "job", "request", "payload", "prefix"), "1"),
@@ -83,8 +84,6 @@ async def call_with_nones(owner: object, scheme: str, stack: AsyncExitStack, blo
             "jobs": ["1"],
             "cron": "0 0 1 1 *",
         }
-        if scheme == "schedule":
-            required["route"] = f"{place}/run"
         arguments: list[Any] = []
         keywords = nones(function)
         for one in list(inspect.signature(function).parameters.values())[1:]:
@@ -111,13 +110,9 @@ async def call_with_nones(owner: object, scheme: str, stack: AsyncExitStack, blo
 @pytest.mark.parametrize("blocking", [False, True])
 async def test_every_method_takes_none_for_all_options(broker: dict[str, str], blocking: bool) -> None:
     async with AsyncExitStack() as stack:
-        client: Any
-        if blocking:
-            client = stack.enter_context(fitzwire.sync.connect(**nones(fitzwire.sync.connect) | {"url": broker["tcp"]}))
-        else:
-            client = await stack.enter_async_context(
-                fitzwire.connect(**nones(fitzwire.Options) | {"url": broker["tcp"]})
-            )
+        connect: Any = fitzwire.sync.connect if blocking else fitzwire.connect
+        opened = connect(**nones(connect) | {"url": broker["tcp"]})
+        client: Any = stack.enter_context(opened) if blocking else await stack.enter_async_context(opened)
         for scheme in "lease", "notice", "rpc", "kv", "queue", "stream", "schedule":
             await call_with_nones(getattr(client, scheme), scheme, stack, blocking)
         typed: Any = fitzwire.typed.sync if blocking else fitzwire.typed

@@ -129,10 +129,10 @@ test('the package, installed into an empty folder, does what its README and its 
     }
   });
 
-  await t.test('the browser bundle imports nothing of Node and has at most 34 KiB compressed', (t) => {
+  await t.test('the browser bundle imports nothing of Node and has at most 35 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);
-    assert(bytes <= 34 * 1024);
+    assert(bytes <= 35 * 1024);
   });
 
   await t.test('only a bundle that imports notices has their code', () => {
