@@ -125,9 +125,10 @@ func (s *Store) copyRecords(from []record) (err error) {
 			},
 			publish: func(copied record) {
 				if r := s.records.find(old.name); r != nil && r.pack == old.pack { // or it was removed meanwhile
-					s.packs[old.pack].live -= r.length()
-					s.packs[copied.pack].live += r.length()
-					r.pack, r.offset = copied.pack, copied.offset
+					moved := *r
+					moved.pack, moved.offset = copied.pack, copied.offset
+					s.unindex(old.name)
+					s.index(moved)
 				}
 			},
 		})

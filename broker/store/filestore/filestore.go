@@ -222,6 +222,7 @@ func (s *Store) remove(f *file) (err error) {
 	if f.packed {
 		f.packed = false
 		s.unindex(f.name)
+		s.schedule()
 	} else {
 		s.move(f, removing, f.size)
 		s.releaseBlocks(f)

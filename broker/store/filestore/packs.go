@@ -151,7 +151,6 @@ func (s *Store) unindex(name Name) {
 	r := s.records.find(name)
 	s.packs[r.pack].live -= r.length()
 	s.records.remove(name)
-	s.schedule()
 }
 
 // add returns when each addition is synced and published, or has failed. The lock is held, and
