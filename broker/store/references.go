@@ -251,8 +251,8 @@ func (t Tenant) Hold(files ...File) (h *Hold, code wire.Code, text string) {
 // beyondLimits returns which limit the family's files exceed, or the empty string. It may read the
 // disk.
 func (t Tenant) beyondLimits() string {
-	if t.files.Usage(t.family).CountedBytes() > t.limits.AttachmentFamilyBytesMax {
-		return t.textFamilyBytes()
+	if reason := t.beyondFamilyBytes(0); reason != "" {
+		return reason
 	}
 	if quota := t.Quota(); quota > 0 {
 		return t.usedUp(quota-t.Usage(), plenty)

@@ -32,8 +32,8 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason
 	}
-	if bytes > t.limits.AttachmentFamilyBytesMax-t.files.Usage(t.family).CountedBytes() {
-		return wire.CodeAttachmentFull, t.textFamilyBytes()
+	if reason := t.beyondFamilyBytes(bytes); reason != "" {
+		return wire.CodeAttachmentFull, reason
 	}
 	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {
 		return wire.CodeAttachmentFull, textReserve
@@ -44,8 +44,12 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 	return 0, ""
 }
 
-func (t Tenant) textFamilyBytes() string {
+// beyondFamilyBytes returns a reason if that many more bytes exceed attachment_family_bytes_max.
+func (t Tenant) beyondFamilyBytes(bytes int64) string {
 	most := t.limits.AttachmentFamilyBytesMax
+	if bytes <= most-t.files.Usage(t.family).CountedBytes() {
+		return ""
+	}
 	return fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", most)
 }
 
