@@ -31,10 +31,7 @@ type attachments struct {
 	handle vfs.File // of the directory, once it is known to be durable
 }
 
-func (e *engine) Directory() filestore.Directory {
-	e.allowPacks()
-	return &e.attachments
-}
+func (e *engine) Directory() filestore.Directory { return &e.attachments }
 
 // openFiles returns an index of the directory, for a program that does not serve. The caller closes it.
 func (e *engine) openFiles() (*filestore.Store, error) {

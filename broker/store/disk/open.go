@@ -51,6 +51,7 @@ func Open(o Options) (store.Engine, error) {
 			return refused(err)
 		}
 		e.warnOfUnknownSize()
+		e.allowPacks()
 		if err := e.attachments.recover(); err != nil { // first, because it may free the space that the start needs
 			return err
 		}

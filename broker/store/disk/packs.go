@@ -24,9 +24,7 @@ func (a *attachments) Packs() filestore.Packs { return packs{a} }
 
 // allowPacks lets files share packs if the directory's format has them. A cluster's node keeps an
 // older format until all members can follow, and an older program must find its files until then.
-func (e *engine) allowPacks() {
-	e.attachments.mayPack.Store(!e.attachments.readOnly && e.format >= store.FirstFormatWithPacks)
-}
+func (e *engine) allowPacks() { e.attachments.mayPack.Store(e.format >= store.FirstFormatWithPacks) }
 
 func (p packs) Writable() bool { return p.of.mayPack.Load() }
 

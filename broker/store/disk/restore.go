@@ -30,6 +30,7 @@ func create(o Options, fill func(*engine) error) error {
 			return fmt.Errorf("%s holds data; move it away, or name another directory", e.Dir)
 		}
 		fresh = true
+		e.allowPacks()
 		return fill(e)
 	})
 	if err == nil {
