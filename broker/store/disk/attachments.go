@@ -21,9 +21,8 @@ func (o *Options) attachmentsDir() string { return o.FS.PathJoin(o.Dir, "attachm
 // attachments implements filestore.Directory. The directory is made with its first file. Its errors fail one transfer and not the
 // process, so it does not use the guarded file system.
 type attachments struct {
-	engine   *engine
-	files    vfs.FS
-	dir      string
+	*Options
+	space    func() (free, total uint64)
 	readOnly bool        // it is only checked or salvaged
 	mayPack  atomic.Bool // the directory has a format with packs, and is open for writing
 
@@ -46,10 +45,12 @@ func (a *attachments) path(name filestore.Name, finished bool) string {
 	return a.Path(name) + unfinishedSuffix
 }
 
-func (a *attachments) Path(name filestore.Name) string { return a.files.PathJoin(a.dir, name.String()) }
+func (a *attachments) Path(name filestore.Name) string {
+	return a.FS.PathJoin(a.attachmentsDir(), name.String())
+}
 
 func (a *attachments) names() ([]string, error) {
-	names, err := a.files.List(a.dir)
+	names, err := a.FS.List(a.attachmentsDir())
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return names, nil
 	}
@@ -67,7 +68,7 @@ func (a *attachments) List() (map[filestore.Name]int64, error) {
 		if !ok {
 			continue
 		}
-		info, err := a.files.Stat(a.Path(name))
+		info, err := a.FS.Stat(a.Path(name))
 		if err == nil {
 			lengths[name] = info.Size()
 		} else if !unreadable(err) { // one that is lost counts as missing
@@ -102,13 +103,13 @@ func (a *attachments) open() (vfs.File, error) {
 	if a.handle != nil {
 		return a.handle, nil
 	}
-	if err := a.files.MkdirAll(a.dir, 0o700); err != nil {
+	if err := a.FS.MkdirAll(a.attachmentsDir(), 0o700); err != nil {
 		return nil, err
 	}
-	if err := syncDir(a.files, a.files.PathDir(a.dir)); err != nil {
+	if err := syncDir(a.FS, a.FS.PathDir(a.attachmentsDir())); err != nil {
 		return nil, err
 	}
-	handle, err := a.files.OpenDir(a.dir)
+	handle, err := a.FS.OpenDir(a.attachmentsDir())
 	if err == nil {
 		a.handle = handle
 	}
@@ -119,7 +120,7 @@ func (a *attachments) Create(name filestore.Name) (filestore.File, error) {
 	if _, err := a.open(); err != nil {
 		return nil, err
 	}
-	return a.files.Create(a.path(name, false), vfs.WriteCategoryUnspecified)
+	return a.FS.Create(a.path(name, false), vfs.WriteCategoryUnspecified)
 }
 
 func (a *attachments) Open(name filestore.Name, finished bool) (filestore.File, error) {
@@ -128,16 +129,16 @@ func (a *attachments) Open(name filestore.Name, finished bool) (filestore.File, 
 
 func (a *attachments) openPath(path string, write bool) (filestore.File, error) {
 	if !write {
-		return a.files.Open(path)
+		return a.FS.Open(path)
 	}
-	if _, err := a.files.Stat(path); err != nil { // OpenReadWrite would make a file with a hole
+	if _, err := a.FS.Stat(path); err != nil { // OpenReadWrite would make a file with a hole
 		return nil, err
 	}
-	return a.files.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	return a.FS.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
 }
 
 func (a *attachments) Finish(name filestore.Name) error {
-	return a.files.Rename(a.path(name, false), a.path(name, true))
+	return a.FS.Rename(a.path(name, false), a.path(name, true))
 }
 
 func (a *attachments) Sync() error {
@@ -165,7 +166,7 @@ func (a *attachments) removePath(path string) error {
 	if a.readOnly {
 		return errors.New("the directory is open only for reading")
 	}
-	if err := a.files.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+	if err := a.FS.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -144,7 +144,7 @@ func (o Options) withDefaults() Options {
 func own(o Options, create bool, start func(*engine) error) (_ store.Engine, err error) {
 	o = o.withDefaults()
 	e := &engine{Options: o, format: o.Formats.Latest(), closing: make(chan struct{}), space: space{impatient: make(chan struct{})}}
-	e.attachments = attachments{engine: e, files: o.FS, dir: o.attachmentsDir(), readOnly: !create}
+	e.attachments = attachments{Options: &e.Options, space: e.Space, readOnly: !create}
 	if _, err := o.FS.Stat(o.dbDir()); err != nil && !create {
 		return nil, fmt.Errorf("%s is not a data directory: %w", o.Dir, err)
 	}

@@ -29,12 +29,12 @@ func (e *engine) allowPacks() { e.attachments.mayPack.Store(e.format >= store.Fi
 func (p packs) Writable() bool { return p.of.mayPack.Load() }
 
 func (p packs) Space() (free, reserve uint64) {
-	free, total := p.of.engine.Space()
-	return free, store.Reserve(p.of.engine.Limits, total)
+	free, total := p.of.space()
+	return free, store.Reserve(p.of.Limits, total)
 }
 
 func (p packs) Path(number uint32, sealed bool) string {
-	path := p.of.files.PathJoin(p.of.dir, fmt.Sprintf(packName, number))
+	path := p.of.FS.PathJoin(p.of.attachmentsDir(), fmt.Sprintf(packName, number))
 	if sealed {
 		return path
 	}
@@ -54,7 +54,7 @@ func (p packs) List() (listed []filestore.PackInfo, err error) {
 		if stem != fmt.Sprintf(packName, pack.Number) {
 			continue
 		}
-		info, err := p.of.files.Stat(p.Path(pack.Number, pack.Sealed))
+		info, err := p.of.FS.Stat(p.Path(pack.Number, pack.Sealed))
 		if err == nil {
 			pack.Length = info.Size()
 			listed = append(listed, pack)
@@ -69,7 +69,7 @@ func (p packs) Create(number uint32) (filestore.File, error) {
 	if _, err := p.of.open(); err != nil {
 		return nil, err
 	}
-	f, err := p.of.files.Create(p.Path(number, false), vfs.WriteCategoryUnspecified)
+	f, err := p.of.FS.Create(p.Path(number, false), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (p packs) Open(number uint32, sealed, write bool) (filestore.File, error) {
 
 // Seal does not sync the directory, because a start accepts the pack under either name, or both.
 func (p packs) Seal(number uint32) error {
-	return p.of.files.Rename(p.Path(number, false), p.Path(number, true))
+	return p.of.FS.Rename(p.Path(number, false), p.Path(number, true))
 }
 
 // Remove syncs the directory, because a pack that came back would hide the copies of its records,
