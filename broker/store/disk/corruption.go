@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
 // A read that finds a bad block returns an error, and that is all (ST-13). A compaction that finds one is harder: Pebble would pick it again
@@ -120,7 +121,7 @@ func (e *engine) backgroundError(err error) {
 		case <-e.closing:
 		case <-time.After(statsPause):
 		}
-	case noSpace(err): // a compaction, which Pebble repeats
+	case filestore.IsFull(err): // a compaction, which Pebble repeats
 	case pebble.ExtractDataCorruptionInfo(err) == nil: // others have been through dataCorruption
 		e.Fail(err)
 	}

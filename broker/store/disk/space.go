@@ -34,8 +34,6 @@ type space struct {
 	stop      sync.Once
 }
 
-func noSpace(err error) bool { return filestore.IsFull(err) }
-
 // available returns the free and total bytes of the file system, or store.Unlimited for both if it does not tell.
 func (e *engine) available() (free, total uint64) {
 	usage, err := e.FS.GetDiskUsage(e.Dir)
@@ -83,14 +81,14 @@ func (s *space) pause(d time.Duration) bool {
 // withSpace repeats a write while it finds no space. Only a broker that serves waits.
 func (e *engine) withSpace(write func() error) error {
 	err := write()
-	if err == nil || !noSpace(err) || !e.serving.Load() {
+	if err == nil || !filestore.IsFull(err) || !e.serving.Load() {
 		return err
 	}
 	if e.space.waiting.Add(1) == 1 {
 		e.Log.Error("the disk is full, and writes wait for space", "dir", e.Dir, "error", err)
 	}
 	defer e.space.waiting.Add(-1)
-	for noSpace(err) && e.space.pause(spacePause) {
+	for filestore.IsFull(err) && e.space.pause(spacePause) {
 		err = write()
 	}
 	return err
@@ -110,7 +108,7 @@ func (g guarded) write(write func() error) error {
 		return g.check(g.engine.withSpace(write))
 	}
 	err := write()
-	if !noSpace(err) {
+	if !filestore.IsFull(err) {
 		return g.check(err)
 	}
 	now := time.Now()
