@@ -947,8 +947,8 @@
   killed_by: [A-53-CONNECTORS]
   edits:
   - file: broker/auth/access.go
-    find: if !protectConnectors {
-    put: if !protectConnectors || fault("auth.wildcard-writes-connectors") {
+    find: if !c.ProtectConnectors {
+    put: if !c.ProtectConnectors || fault("auth.wildcard-writes-connectors") {
 
 - id: auth.expired-session-stays
   side: broker

@@ -124,7 +124,7 @@ type Authority struct {
 func New(o Options) (*Authority, error) {
 	o = o.withDefaults()
 	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload, remote: o.Remote}
-	a.shared.protectConnectors = a.config.ProtectConnectors
+	a.shared.config = a.config
 	a.audiences, a.issuers = setOf(a.config.Audiences), setOf(a.config.Issuers)
 	if len(a.issuers) == 0 {
 		a.issuers[""] = true

@@ -58,8 +58,7 @@ type Principals struct {
 // OpenPrincipals reads the table at path. authority verifies JWTs, and may be nil. The error names the file and line.
 func OpenPrincipals(path string, authority *Authority, o Options) (*Principals, error) {
 	o = o.withDefaults()
-	reader := tableReader{path: path, families: o.Config.Families, permissionsMax: o.Limits.PermissionsMax}
-	reader.protectConnectors = o.Config.ProtectConnectors
+	reader := tableReader{path: path, config: o.Config, permissionsMax: o.Limits.PermissionsMax}
 	if authority != nil {
 		reader.accepts = authority.acceptsIssuer
 	}

@@ -18,11 +18,10 @@ import (
 // tableReader reads a principals file. It rejects whatever it does not understand, since a key that is ignored would
 // make a row match more clients.
 type tableReader struct {
-	protectConnectors bool
-	path              string
-	families          uint32
-	permissionsMax    int64
-	accepts           func(issuer string) bool // nil: the broker has no keys for JWTs
+	path           string
+	config         Config
+	permissionsMax int64
+	accepts        func(issuer string) bool // nil: the broker has no keys for JWTs
 }
 
 const keyPrincipals = "principals"
@@ -47,7 +46,7 @@ func (r tableReader) read(content []byte) ([]principal, error) {
 	if len(list) > bounds.PrincipalsMax {
 		return nil, r.errorAt(list[bounds.PrincipalsMax], "more than %d rows (principals_max)", bounds.PrincipalsMax)
 	}
-	equal := shared{protectConnectors: r.protectConnectors}
+	equal := shared{config: r.config}
 	rows := make([]principal, len(list))
 	for i, n := range list {
 		if rows[i], err = r.row(n, &equal); err != nil {
@@ -122,8 +121,8 @@ func (r tableReader) row(n *yaml.Node, equal *shared) (principal, error) {
 		return principal{}, r.errorAt(n, "a row needs family and permissions")
 	}
 	family, ok := wholeNumber(fields["family"])
-	if !ok || family < 1 || family > r.families {
-		return principal{}, r.errorAt(fields["family"], "family must be a number from 1 to families %d", r.families)
+	if !ok || family < 1 || family > r.config.Families {
+		return principal{}, r.errorAt(fields["family"], "family must be a number from 1 to families %d", r.config.Families)
 	}
 	grants, err := r.grants(fields["permissions"])
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // shared makes sessions with equal permissions use one Access. A fleet shows tokens that differ in their subject and their times only,
 // and compiled permissions are larger than the token that they come from. An Access that no session uses any more is not kept.
 type shared struct {
-	protectConnectors bool
+	config Config
 
 	mu    sync.Mutex
 	known map[digest]weak.Pointer[Access]
@@ -49,7 +49,7 @@ func (s *shared) access(family uint32, grants []Grant) *Access {
 	if len(s.known) >= s.sweep {
 		s.forget()
 	}
-	made := compile(family, grants, s.protectConnectors)
+	made := s.config.NewAccess(family, grants)
 	s.known[key] = weak.Make(made)
 	return made
 }

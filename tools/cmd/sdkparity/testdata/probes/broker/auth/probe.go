@@ -12,7 +12,7 @@ func init() {
 	for _, key := range rowKeys {
 		fmt.Printf("key\tprincipals file %s[].%s\n", keyPrincipals, key)
 	}
-	reader := tableReader{families: 2, permissionsMax: 2, accepts: func(string) bool { return true }}
+	reader := tableReader{config: Config{Families: 2}, permissionsMax: 2, accepts: func(string) bool { return true }}
 	for _, rows := range []string{
 		``,
 		`{uid: 1000, family: 1, permissions: []}`,
