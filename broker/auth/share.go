@@ -25,13 +25,13 @@ type digest [sha256.Size]byte
 
 func digestOf(family uint32, grants []Grant) digest {
 	hash := sha256.New()
-	var head [9]byte
+	var head [10]byte
 	binary.BigEndian.PutUint32(head[:], family)
 	hash.Write(head[:4])
 	for _, g := range grants {
 		text := g.Pattern()
 		binary.BigEndian.PutUint64(head[:], uint64(len(text)))
-		head[8] = byte(g.rights)
+		binary.BigEndian.PutUint16(head[8:], uint16(g.rights))
 		hash.Write(head[:])
 		hash.Write([]byte(text))
 	}
