@@ -9,6 +9,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -90,8 +91,10 @@ func (l *Log) Record(event Event, who Actor, details ...string) {
 	// token.
 	unlimited := who.Admin != "" && (event == AdminRead || event == AdminChange)
 	k := kind{event: event, family: who.Family}
-	if event == Deletion && len(details) > 1 && details[0] == "operation" {
-		k.operation = details[1]
+	for pair := range slices.Chunk(details, 2) {
+		if event == Deletion && pair[0] == "operation" {
+			k.operation = pair[1]
+		}
 	}
 	if l != nil && (unlimited || l.admit(k, who)) {
 		l.write(l.line("audit", event, who, details))
