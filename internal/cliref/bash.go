@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/internal/shell"
 )
 
 // bashFrame is the part of the script that is the same for every program; %[1]s is its name, %[2]s that of the function, %[3]s the table. It
@@ -86,22 +88,22 @@ func bash(program *kong.Application) string {
 	var table, values, rest strings.Builder
 	all := commandsOf(program)
 	for _, c := range all {
-		fmt.Fprintf(&table, "    %s)\n        commands=%s\n        flags=%s\n        valued=%s ;;\n", quoted(c.path), quoted(spaced(c.names())),
-			quoted(spaced(c.spellings(false))), quoted(spaced(c.spellings(true))))
+		fmt.Fprintf(&table, "    %s)\n        commands=%s\n        flags=%s\n        valued=%s ;;\n", shell.Quote(c.path), shell.Quote(spaced(c.names())),
+			shell.Quote(spaced(c.spellings(false))), shell.Quote(spaced(c.spellings(true))))
 		for _, f := range c.flags {
 			if offer := bashOffer(f.Value); offer != "" && valued(f) {
 				var places []string
 				for _, s := range spellings(f) {
-					places = append(places, quoted(c.path+" "+s))
+					places = append(places, shell.Quote(c.path+" "+s))
 				}
 				fmt.Fprintf(&values, "    %s) %s ;;\n", strings.Join(places, "|"), offer)
 			}
 		}
 		for _, argument := range c.Positional {
 			if completes(argument) == CompletesCommands {
-				fmt.Fprintf(&rest, "    %s) ;;\n", quoted(c.path))
+				fmt.Fprintf(&rest, "    %s) ;;\n", shell.Quote(c.path))
 			} else if offer := bashOffer(argument); offer != "" {
-				fmt.Fprintf(&values, "    %s) %s ;;\n", quoted(c.path+" "), offer)
+				fmt.Fprintf(&values, "    %s) %s ;;\n", shell.Quote(c.path+" "), offer)
 			}
 		}
 	}
@@ -111,7 +113,7 @@ func bash(program *kong.Application) string {
 // bashOffer is the assignment that offers what a value can be.
 func bashOffer(v *kong.Value) string {
 	if values := valuesOf(v); values != nil {
-		return "values=" + quoted(spaced(values))
+		return "values=" + shell.Quote(spaced(values))
 	}
 	if completes(v) == CompletesFiles {
 		return "files=1"
@@ -141,6 +143,3 @@ func (c command) spellings(onlyValued bool) []string {
 
 // spaced has a blank before and behind each word, so that a word can be looked for together with its blanks.
 func spaced(words []string) string { return " " + strings.Join(append(words, ""), " ") }
-
-// quoted is a text as one word of bash and zsh.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 	"go.uber.org/goleak"
 
+	"github.com/fitzwire/fitz/internal/shell"
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
@@ -67,8 +68,8 @@ func script(t testing.TB, shell string) string {
 	return path
 }
 
-// shell runs a shell that must be there, and skips where it is not.
-func shell(t testing.TB, name string, args ...string) string {
+// runShell runs a shell that must be there, and skips where it is not.
+func runShell(t testing.TB, name string, args ...string) string {
 	t.Helper()
 	path := testtool.Require(t, name)
 	command := exec.CommandContext(t.Context(), path, args...)
@@ -134,15 +135,15 @@ func split(t *testing.T, out string, answers int) [][]string {
 func bashAnswers(t *testing.T, path string, lines [][]string) [][]string {
 	t.Helper()
 	var b strings.Builder
-	fmt.Fprintf(&b, "set -u; source %s; [[ $(complete -p sample) == 'complete -F _sample sample' ]] || exit\n", quoted(path))
+	fmt.Fprintf(&b, "set -u; source %s; [[ $(complete -p sample) == 'complete -F _sample sample' ]] || exit\n", shell.Quote(path))
 	for _, words := range lines {
 		b.WriteString("COMP_WORDS=(sample")
 		for _, w := range words {
-			b.WriteString(" " + quoted(w))
+			b.WriteString(" " + shell.Quote(w))
 		}
 		b.WriteString("); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _sample; printf '%s\\n' ${COMPREPLY[@]+\"${COMPREPLY[@]}\"} =\n")
 	}
-	return split(t, shell(t, "bash", "--norc", "-c", b.String()), len(lines))
+	return split(t, runShell(t, "bash", "--norc", "-c", b.String()), len(lines))
 }
 
 func TestBashCompletes(t *testing.T) {
@@ -180,7 +181,7 @@ func TestFishCompletes(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "complete -C %s | string replace -r '\\t.*' ''; echo =\n", fishQuoted(line+c.words[len(c.words)-1]))
 	}
-	got := split(t, shell(t, "fish", "--no-config", "-c", b.String()), len(completions))
+	got := split(t, runShell(t, "fish", "--no-config", "-c", b.String()), len(completions))
 	for i, c := range completions {
 		for j := range got[i] {
 			got[i][j] = strings.ReplaceAll(got[i][j], `\ `, " ")
@@ -194,9 +195,9 @@ func TestFishCompletes(t *testing.T) {
 // zsh completes only at a terminal, so the script is read by its completion system and no more.
 func TestZshReadsItsScript(t *testing.T) {
 	path := script(t, "zsh")
-	shell(t, "zsh", "-f", "-n", path)
+	runShell(t, "zsh", "-f", "-n", path)
 	// The completion system itself takes seconds to load; it asks no more of a script than this.
-	sourced := shell(t, "zsh", "-f", "-c", `typeset -A _comps; compdef() { _comps[$2]=$1 }; source $1; print -r -- $_comps[sample] $+functions[_sample__lease__run]`, "zsh", path)
+	sourced := runShell(t, "zsh", "-f", "-c", `typeset -A _comps; compdef() { _comps[$2]=$1 }; source $1; print -r -- $_comps[sample] $+functions[_sample__lease__run]`, "zsh", path)
 	if strings.TrimSpace(sourced) != "_sample 1" {
 		t.Errorf("sourced: %q", sourced)
 	}

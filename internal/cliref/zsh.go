@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/fitzwire/fitz/internal/shell"
 )
 
 // zsh writes one function for each command. A command with commands below hands over to the function of the one that was chosen, where
@@ -43,10 +45,10 @@ func (c command) zsh() string {
 	}
 	b.WriteString(" \\\n        '1: :->command' \\\n        '*:: :->rest' && ret=0\n    case $state in\n    command)\n        local -a commands=(\n")
 	for _, child := range below {
-		fmt.Fprintf(&b, "            %s\n", quoted(child.Name+":"+firstSentence(child.Help)))
+		fmt.Fprintf(&b, "            %s\n", shell.Quote(child.Name+":"+firstSentence(child.Help)))
 	}
 	fmt.Fprintf(&b, "        )\n        _describe -t commands %s commands && ret=0\n        ;;\n    rest)\n        case $line[1] in\n",
-		quoted(c.path+" command"))
+		shell.Quote(c.path+" command"))
 	for _, child := range below {
 		fmt.Fprintf(&b, "        %s) %s && ret=0 ;;\n", child.Name, command{path: c.path + " " + child.Name}.identifier())
 	}
@@ -61,27 +63,27 @@ func zshFlag(f *kong.Flag) string {
 	if valued(f) {
 		tail = "=" + tail + ":" + zshText(strings.ToLower(f.FormatPlaceHolder())) + ":" + zshAction(f.Value)
 	}
-	exclusive := quoted("(" + strings.Join(names, " ") + ")")
+	exclusive := shell.Quote("(" + strings.Join(names, " ") + ")")
 	if f.Value.IsCumulative() {
 		exclusive = "'*'"
 	}
 	if len(names) == 1 {
-		return exclusive + quoted(names[0]+tail)
+		return exclusive + shell.Quote(names[0]+tail)
 	}
-	return exclusive + "{" + strings.Join(names, ",") + "}" + quoted(tail)
+	return exclusive + "{" + strings.Join(names, ",") + "}" + shell.Quote(tail)
 }
 
 func zshArgument(v *kong.Value) string {
 	text := zshText(v.Name)
 	switch {
 	case completes(v) == CompletesCommands: // three colons: completed as if nothing was before it
-		return quoted("*:::" + text + ":_normal")
+		return shell.Quote("*:::" + text + ":_normal")
 	case v.IsCumulative():
-		return quoted("*:" + text + ":" + zshAction(v))
+		return shell.Quote("*:" + text + ":" + zshAction(v))
 	case !v.Required:
-		return quoted("::" + text + ":" + zshAction(v))
+		return shell.Quote("::" + text + ":" + zshAction(v))
 	}
-	return quoted(":" + text + ":" + zshAction(v))
+	return shell.Quote(":" + text + ":" + zshAction(v))
 }
 
 func zshAction(v *kong.Value) string {

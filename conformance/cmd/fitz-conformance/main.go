@@ -24,8 +24,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/dev/languages"
-	"github.com/fitzwire/fitz/internal/dev/shell"
 	"github.com/fitzwire/fitz/internal/input"
+	"github.com/fitzwire/fitz/internal/shell"
 	"github.com/fitzwire/fitz/internal/version"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/budget"
 	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/dev/passes"
-	"github.com/fitzwire/fitz/internal/dev/shell"
 	"github.com/fitzwire/fitz/internal/dev/skips"
+	"github.com/fitzwire/fitz/internal/shell"
 )
 
 // event is a line of go test -json.
