@@ -8,7 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/vault"
 )
 
-// openVault opens the secret store with open, unless no setting refers to it or WithVault has given one.
+// openVault opens the secret store with open, unless no setting refers to it or the setup has one.
 func (h *Host) openVault(ctx context.Context, open func(context.Context, vault.Options) (*vault.Store, error)) (err error) {
 	if c := h.Config; c.Vault != nil && h.Vault == nil {
 		h.Vault, err = open(ctx, vault.Options{Config: *c.Vault, Limits: c.Limits, Clock: h.Clock, Log: h.Log})

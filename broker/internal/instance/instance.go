@@ -143,7 +143,8 @@ func (in *instance) assemble() error {
 	options.Metrics = in.metrics.Session
 	options.Auth = in.metrics.Auth
 	leases := lease.New(lease.Options{
-		Limits: limits, Families: in.Families(), Clock: in.Clock, Lifetime: options.Lifetime, Metrics: metrics.NewLease(in.metrics.Registry), Log: in.Log})
+		Limits: limits, Families: in.Families(), Clock: in.Clock, Lifetime: options.Lifetime, Log: in.Log,
+		Metrics: metrics.NewLease(in.metrics.Registry)})
 	in.notice = notice.New(limits, in.Clock, metrics.NewNotice(in.metrics.Registry))
 	in.durable = newDurable(in.Setup, in.metrics.Registry, leases, tokenSeed)
 	in.rpc = rpc.New(limits, in.Families(), in.Clock, metrics.NewRPC(in.metrics.Registry))
