@@ -157,6 +157,16 @@ func (f *file) publicEnum(t *descriptor.Type) {
 		f.P("    %s,", variant(word.Name))
 	}
 	f.P("}")
+	f.P("")
+	f.P("impl std::fmt::Display for %s {", name)
+	f.P("    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {")
+	f.P("        f.pad(match self {")
+	for _, word := range t.Enum.Values {
+		f.P("            Self::%s => %s,", variant(word.Name), quoted(word.Name))
+	}
+	f.P("        })")
+	f.P("    }")
+	f.P("}")
 	conversion := func(function, from, to string) {
 		f.P("")
 		f.P("fn %s_%s(v: %s) -> %s {", function, t.Name, from, to)

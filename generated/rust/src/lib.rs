@@ -31,6 +31,7 @@ pub mod typed;
 
 pub use crate::base::channel::Updates;
 pub use crate::base::error::Error;
+pub use crate::base::handler::handler;
 pub use crate::client::{Client, ClientStats};
 pub use crate::commit::client::{
     Commit, CommitAppendOptions, CommitDeleteOptions, CommitIncrementOptions, CommitInsertOptions, CommitPutOptions,

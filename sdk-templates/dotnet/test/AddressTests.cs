@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Fitzwire.Testing;
 using Fitzwire.Wire;
 
@@ -32,6 +33,44 @@ public sealed class AddressTests
     [InlineData($"fitzs://a, QUIC://{Pin}b", "has no QUIC")]
     public void ABadAddressIsRejected(string url, string expected) => Assert.Contains(
         expected, Assert.Throws<ConfigException>(() => Address.ParseList(url)).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public void AddressesMeanWhatTheVectorsSay()
+    {
+        string file = Path.Combine(Vectors.Root, "conformance/vectors/testdata/addresses.json");
+        JsonArray vectors = JsonNode.Parse(File.ReadAllText(file))!.AsArray();
+        Assert.NotEmpty(vectors);
+        Assert.All(vectors, vector =>
+        {
+            Address[] Parse() => Address.ParseList(vector!.Text("text"), (bool?)vector!["tls"] ?? false);
+            if (vector!["means"] is JsonArray means)
+            {
+                Assert.Equal(means.Select(one => (string?)one), Parse().Select(Describe));
+                return;
+            }
+            string problem = Assert.Throws<ConfigException>(Parse).Text;
+            Assert.Contains(vector.Text("error"), problem, StringComparison.Ordinal);
+            Assert.DoesNotContain("secret", problem, StringComparison.Ordinal);
+        });
+
+        static string Describe(Address one)
+        {
+            string scheme = one.Unix ? "unix" : one.WebSocket ? (one.Tls ? "wss" : "ws") : (one.Tls ? "tls" : "tcp");
+            string pin = one.Pin is null ? "" : $"{Address.PinPrefix}{one.Pin}@";
+            return $"{scheme}://{pin}{one.Server}{(one.WebSocket ? one.Path : "")}";
+        }
+    }
+
+    [Fact]
+    public async Task TheStatusOfAClientThatIsRefusedNamesTheAddress()
+    {
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var client = new FitzClient(new FitzClientOptions { Url = $"{closed.LocalEndPoint}" });
+        ConnStatus status = await client.StatusChangesAsync().FirstAsync(one => one.Reason is not null);
+        string start = $"connect \"{closed.LocalEndPoint}\": conn.refused: ";
+        Assert.StartsWith(start, status.Reason!.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void ACommaSeparatesOnlyBeforeAScheme()

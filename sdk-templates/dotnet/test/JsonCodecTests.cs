@@ -30,6 +30,16 @@ public sealed class JsonCodecTests
     private sealed record Reading(
         [property: JsonNumberHandling(JsonNumberHandling.AllowNamedFloatingPointLiterals)] double Value);
 
+    [JsonDerivedType(typeof(Circle), "circle")]
+    private record Shape;
+
+    private sealed record Circle(int Id) : Shape;
+
+    private readonly record struct Item(int Id, int Size = 0);
+
+    private sealed record Nest(
+        Item? One, Item[] Many, Dictionary<string, Item> Named, Dictionary<string, int> Counts, Shape Shape);
+
     private sealed class Settable
     {
         public required int Count { get; init; }
@@ -121,6 +131,43 @@ public sealed class JsonCodecTests
     [InlineData("null", @"^\$: the value is null$")]
     public void AnIncompleteBodyIsRejected(string json, string message) =>
         Assert.Matches(message, Unreadable<Basket>(json));
+
+    [Theory]
+    [InlineData("""{"id":1,"ID":2}""", 0)]
+    [InlineData("""{"id":1,"ID":"x"}""", 0)]
+    [InlineData("""{ "ID" : {"id":[]} , "Id" : null , "id" : 1 }""", 0)]
+    [InlineData("""{"id":1,"SIZE":"x","ID":2,"size":3,"iD":4}""", 3)]
+    [InlineData("""{"\u0069d":1,"other":0,"\u0049D":2,"Size":3}""", 3)]
+    [InlineData("""{"ID":1,"Size":3}""", 3)]
+    public void AnExactNameWinsOverOneOfAnotherCase(string json, int size)
+    {
+        Assert.Equal(new Item(1, size), Read<Item>(json));
+        Assert.Equal(new Item(1, size), Read<Item?>(json));
+    }
+
+    [Fact]
+    public void AnExactNameWinsAtEveryDepthButADictionaryKeepsItsKeys()
+    {
+        const string Both = """ "id":1,"ID":2 """;
+        Nest nest = Read<Nest>($$"""
+            {"One":{ {{Both}} },"many":[{ {{Both}} }],"named":{"a":{ {{Both}} } },"counts":{ {{Both}} },
+             "shape":{"$type":"circle",{{Both}} } }
+            """);
+        Assert.Equal((1, 1, 1), (nest.One?.Id, nest.Many[0].Id, nest.Named["a"].Id));
+        Assert.Equal((1, 2), (nest.Counts["id"], nest.Counts["ID"]));
+        Assert.Equal(new Circle(1), nest.Shape);
+        Assert.Equal(2, Read<JsonElement>($"{{{Both}}}").GetProperty("ID").GetInt32());
+    }
+
+    [Fact]
+    public void AnExactNameWinsWithGeneratedMetadataAndTheBodyIsUnchanged()
+    {
+        ReadOnlySpan<byte> json = """{"Customer":"ada","item":"tea","quantity":2,"Quantity":"many"}"""u8;
+        byte[] body = json.ToArray();
+        Assert.Equal(new Order("ada", "tea", 2), new JsonCodec<Order>(ShopJson.Default.Order).Decode(body));
+        Assert.Equal(json.ToArray(), body);
+        Assert.Matches("malformed", Unreadable<Item>("""{"id":1,"ID":tru}"""));
+    }
 
     [Fact]
     public void ClassesHaveRequiredMembersToo()

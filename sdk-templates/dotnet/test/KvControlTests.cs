@@ -15,6 +15,7 @@ public sealed class KvControlTests : IAsyncLifetime
     private readonly Scripted _peer;
     private readonly List<string> _holders = [];
     private readonly List<string> _released = [];
+    private readonly LogLines _log = new();
     private FitzClient _client = null!;
 
     public KvControlTests()
@@ -33,7 +34,7 @@ public sealed class KvControlTests : IAsyncLifetime
         });
     }
 
-    public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new());
+    public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new() { Logger = _log });
 
     public async ValueTask DisposeAsync() => await _time.UntilAsync(() => _client.DisposeAsync().AsTask());
 
@@ -85,6 +86,7 @@ public sealed class KvControlTests : IAsyncLifetime
         Assert.True(held.LostToken.IsCancellationRequested);
         Assert.Equal((ErrorCodes.KvHoldLost, true), (held.Lost!.Code, held.Lost.Text.Contains("no grant")));
         Assert.StartsWith("held key \"leader\": ", held.Lost.Text, StringComparison.Ordinal);
+        Assert.Equal($"fitz.lease.lost {Route} held key was lost: leader", await _log.NextAsync(""));
     }
 
     [Fact]

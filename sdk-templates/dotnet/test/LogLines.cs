@@ -8,6 +8,9 @@ internal sealed class LogLines(LogLevel least = LogLevel.Warning) : ILogger
 {
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
 
+    /// <summary>How many records are unread.</summary>
+    public int Count => _lines.Reader.Count;
+
     /// <summary>Skips to the next record of an event.</summary>
     public Task<string> NextAsync(string name) => _lines.Reader.ReadAllAsync()
         .FirstAsync(line => line.StartsWith(name, StringComparison.Ordinal)).AsTask().WaitAsync(Schedules.Patience);

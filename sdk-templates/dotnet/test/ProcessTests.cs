@@ -61,6 +61,46 @@ public sealed class ProcessTests
     }
 
     [Fact]
+    public async Task AShortAddressInTheEnvironmentConnectsAndFollowsTheTlsVariables()
+    {
+        using var broker = BrokerProcess.Start(RealBroker.Binary);
+        Environment.SetEnvironmentVariable("FITZ_URL", new Uri(broker.Url).Authority);
+        try
+        {
+            await (await FitzClient.ConnectAsync()).DisposeAsync();
+            Environment.SetEnvironmentVariable("FITZ_SERVER_NAME", "broker");
+            await Assert.ThrowsAsync<ConnectionRefusedException>(() => FitzClient.ConnectAsync(" ")); // it has no TLS
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("FITZ_URL", null);
+            Environment.SetEnvironmentVariable("FITZ_SERVER_NAME", null);
+        }
+    }
+
+    [Fact]
+    public async Task WaitingWithNothingToRunIsAWarningAndAKeyThatTheCloseReleasesIsNone()
+    {
+        using var broker = BrokerProcess.Start(RealBroker.Binary);
+        var log = new LogLines();
+        await RunAsync(client => client.Queue.ConsumeAsync(Jobs, (_, _) => Task.CompletedTask));
+        await RunAsync(client => client.Rpc.ServeAsync("rpc://a/b/c", (call, _) => Task.FromResult(call.Body)));
+        Assert.Equal(0, log.Count);
+        await RunAsync(client => client.Kv.HoldAsync("kv://a/b/c", "leader", "me", TimeSpan.FromHours(1)));
+        Assert.Equal(1, log.Count);
+        await log.NextAsync("fitz client waiting for a signal, but no consumer or RPC worker is running");
+
+        async Task RunAsync(Func<FitzClient, Task> start)
+        {
+            FitzClient client = await FitzClient.ConnectAsync(new FitzClientOptions { Url = broker.Url, Logger = log });
+            Task started = start(client);
+            await started;
+            await client.RunUntilSignalAsync(new(canceled: true)); // the close waits for the log
+            GC.KeepAlive(started);
+        }
+    }
+
+    [Fact]
     public async Task ErrorsNameALackingOperationAndAnExceededLimit()
     {
         await using FitzClient client = await FitzClient.ConnectAsync(new TestBroker(new ManualTime()).Serve());

@@ -44,7 +44,8 @@ public class ServicesTests
         var broker = new TestBroker();
         broker.Refuse(true);
         using IHost strict = Build(broker);
-        await Assert.ThrowsAsync<ConnectionRefusedException>(() => strict.StartAsync());
+        var error = await Assert.ThrowsAsync<ConnectionRefusedException>(() => strict.StartAsync());
+        Assert.Matches("^connect \".+:[0-9]+\": conn.refused: ", error.Message);
         using IHost patient = Build(broker, waitForBroker: true);
         await patient.StartAsync();
         Assert.Equal(HealthStatus.Unhealthy, await HealthAsync(patient));

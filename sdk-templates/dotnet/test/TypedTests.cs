@@ -51,7 +51,7 @@ public sealed class TypedTests : IAsyncLifetime
             TypedJobRecord<Receipt> job = await orders.GetAsync(id);
             Assert.Equal((QueueJobState.Completed, true, new Receipt(6)), (job.State, job.HasResult, job.Result));
         }
-        Assert.Equal("ada", (await orders.GetAsync(batched)).Raw.Group);
+        Assert.Equal("ada", (await orders.GetAsync(batched)).Group);
         Assert.Equal(QueueJobState.Unknown, (await orders.GetAsync(forgotten)).State);
     }
 
@@ -77,7 +77,24 @@ public sealed class TypedTests : IAsyncLifetime
         await orders.ConsumeAsync((_, _, _) => Task.FromResult(new Receipt(total, new string('x', size))));
         TypedJobRecord<Receipt> job = await orders.WaitAsync(await orders.SendAsync(Tea), TimeSpan.FromSeconds(10));
         Assert.Equal((QueueJobState.Dead, false), (job.State, job.HasResult));
-        Assert.Matches($"^payload.invalid: result: .*{cause}", job.Raw.LastError);
+        Assert.Matches($"^payload.invalid: result: .*{cause}", job.LastError);
+    }
+
+    [Fact]
+    public void ATypedRecordHasEveryPropertyOfTheUntypedOne()
+    {
+        DateTimeOffset epoch = DateTimeOffset.UnixEpoch;
+        var raw = new QueueJobRecord(1, QueueJobState.Dead, 2, 3, 4, "group", "unique", "error", "50%", default, true)
+        {
+            SentAt = epoch,
+            ReadyAt = epoch.AddDays(1),
+            ExpiresAt = epoch.AddDays(2),
+            FinishedAt = epoch.AddDays(3),
+        };
+        var job = new TypedJobRecord<Receipt>(raw, false, null);
+        Assert.All(
+            typeof(QueueJobRecord).GetProperties().Where(one => one.Name != nameof(raw.Result)),
+            one => Assert.Equal(one.GetValue(raw), job.GetType().GetProperty(one.Name)?.GetValue(job)));
     }
 
     [Fact]

@@ -14,6 +14,7 @@ use crate::base::logging;
 use crate::client::Client;
 use crate::queue::outbox::Outboxes;
 use crate::queue::service::Consumers;
+use crate::rpc::service::Workers;
 
 /// When a drain is logged as slow: before a supervisor would usually kill the process.
 const SLOW_DRAIN: Duration = Duration::from_secs(5);
@@ -44,7 +45,8 @@ impl Signals {
 
 impl Client {
     /// Waits for SIGTERM or Ctrl-C, and then [drains](Self::drain) the client. A second signal closes it at once.
-    /// Keep the handles of consumers and workers meanwhile, because dropping one closes it.
+    /// Keep the handles of consumers and workers meanwhile, because dropping one closes it. It logs a warning if none
+    /// is running when it begins.
     ///
     /// Call it last in `main`: tokio never uninstalls a signal handler, so the two signals do not terminate the process
     /// afterwards.
@@ -56,10 +58,15 @@ impl Client {
     pub async fn run_until_signal(&self) -> Result<(), Error> {
         let engine = self.open.engine();
         let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
+        let consumers = engine.state::<Consumers>();
+        let ends_at_once = consumers.failed.happened() || engine.closed.happened();
+        if !ends_at_once && !consumers.is_serving() && !engine.state::<Workers>().is_serving() {
+            logging::warn("waiting for a signal, but no consumer or RPC worker is running");
+        }
         let result = tokio::select! {
             biased;
             () = signals.next() => Ok(()),
-            error = engine.state::<Consumers>().failed.wait() => Err(error),
+            error = consumers.failed.wait() => Err(error),
             error = engine.closed.wait() => Err(error),
         };
         let second_signal = async {
@@ -76,7 +83,7 @@ impl Client {
             _ = engine.ended.wait() => {} // a closed client does not wait for handlers that block
         }
         self.close().await;
-        engine.state::<Consumers>().failed.get().map_or(result, Err)
+        consumers.failed.get().map_or(result, Err)
     }
 }
 

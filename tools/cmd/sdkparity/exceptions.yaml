@@ -58,6 +58,10 @@
 - why: Rust drops a cancelled handler, so every return completes its job.
   only: {go typescript python dotnet: [consume_options.complete_on_return]}
 
+- why: Rust's signatures fix a handler's error type and need Fn, so other error types and async closures with state
+    need an adapter.
+  only: {rust: [handler]}
+
 - why: A released Rust struct that programs write as a literal cannot grow, so an entry with headers has its own type.
   only:
     rust: [stream_entry_with_headers.*, stream_client.append_with_headers, stream_writer.append_with_headers,

@@ -284,7 +284,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     /// <remarks>
     /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
-    /// first, it throws <see cref="ConnectionClosedException"/>.
+    /// first, it throws <see cref="ConnectionClosedException"/>. It logs a warning if no consumer or worker is running
+    /// when it begins.
     /// </remarks>
     /// <param name="cancellationToken">Starts the drain like a signal, for example a host's stopping token.</param>
     public virtual Task RunUntilSignalAsync(CancellationToken cancellationToken = default) =>

@@ -55,6 +55,6 @@ async fn follow(client: &Client) -> Result {
     let options = SendOptions::default().keep_finished(Duration::from_secs(3600));
     let id = client.queue().send(exports, "42", options).await?;
     let job = client.queue().wait(exports, id, Duration::from_secs(60), QueueWaitOptions::default()).await?;
-    println!("{:?} {}", job.state, text(&job.result));
+    println!("{} {}", job.state, text(&job.result));
     Ok(())
 }

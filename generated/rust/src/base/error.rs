@@ -311,6 +311,21 @@ pub(crate) fn rejected(cause: Error) -> Error {
     failure(Code::AuthRejected, cause.text()).because(cause).with(|details| details.meaning.retry = retry)
 }
 
+/// How many sources of an error are shown. A chain can be a cycle.
+const SOURCES_MAX: usize = 16;
+
+/// Returns the message of a program's error followed by those of its sources, except any that it already contains.
+pub(crate) fn with_causes(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    for source in std::iter::successors(error.source(), |source| source.source()).take(SOURCES_MAX) {
+        let cause = source.to_string();
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    text
+}
+
 /// A token of up to so many characters is not looked for, because it would be found in words.
 const SHORT_TOKEN: usize = 4;
 

@@ -8,6 +8,7 @@ pub(crate) mod codec;
 pub(crate) mod error;
 pub(crate) mod expiry;
 pub(crate) mod file;
+pub(crate) mod handler;
 pub(crate) mod logging;
 #[cfg(feature = "test-util")]
 pub(crate) mod manual_clock;

@@ -22,13 +22,20 @@ pub(crate) fn event(name: &'static str, route: &str, count: u64, error: Option<&
 }
 
 /// As [`event`], for a held key. Its events have the names of a lease's, so the message tells them apart.
-pub(crate) fn key_event(name: &'static str, message: &str, route: &str, key: &[u8], error: Option<&dyn fmt::Display>) {
+pub(crate) fn key_event(
+    name: &'static str,
+    message: &str,
+    route: &str,
+    key: &[u8],
+    error: Option<&dyn fmt::Display>,
+    warns: bool,
+) {
     let (key, error) = (tracing::field::debug(String::from_utf8_lossy(key)), error.map(tracing::field::display));
     let _ = catch_unwind(AssertUnwindSafe(|| {
-        if error.is_some() {
+        if warns {
             tracing::warn!(target: TARGET, event = name, route, key, count = 0_u64, error, "{message}");
         } else {
-            tracing::debug!(target: TARGET, event = name, route, key, count = 0_u64, "{message}");
+            tracing::debug!(target: TARGET, event = name, route, key, count = 0_u64, error, "{message}");
         }
     }));
 }

@@ -72,8 +72,8 @@ enum Progress {
 type Running<'a> = (Target, Pin<Box<dyn Future<Output = Result<Progress, Error>> + Send + 'a>>);
 
 impl Targets {
-    pub fn parse(list: &str) -> Result<Self, Error> {
-        Ok(Self { addresses: Address::parse_list(list)?, latest: Mutex::default() })
+    pub fn parse(list: &str, tls: bool) -> Result<Self, Error> {
+        Ok(Self { addresses: Address::parse_list(list, tls)?, latest: Mutex::default() })
     }
 
     /// Returns the names of all members, separated by commas.

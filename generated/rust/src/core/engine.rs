@@ -17,19 +17,20 @@ use super::options::ConnectOptions;
 use super::service::{Service, Services};
 use super::session::{Purpose, Session};
 use super::session_requests::Follow;
+use super::short_address::clean;
 use super::spans::inherit_background;
 use super::status::ConnStatus;
 use super::window::Barrier;
 use crate::base::channel::{Readers, Updates};
 use crate::base::clock::{Clock, Finally, Once, random};
-use crate::base::error::{Error, failure, hide, invalid};
+use crate::base::error::{Error, failure, hide, invalid, with_causes};
 use crate::base::mutex::lock;
 use crate::base::operation::{Backoff, Operation};
 use crate::base::telemetry::event;
 use crate::generated::bounds::RECORD_VALUE_MAX;
 use crate::generated::defaults::{
     DEFAULT_URL, GAP_BACKOFF, RECONNECT_BACKOFF, RECONNECT_BACKOFF_RESET, REDIAL_FRACTION, REDIAL_MIN, RETRY_ATTEMPTS,
-    RETRY_BACKOFF, TOKEN_BACKOFF, URL_ENV,
+    RETRY_BACKOFF, TLS_ENVS, TOKEN_BACKOFF, URL_ENV,
 };
 use crate::generated::errors::{Code, Outcome, Retry};
 use crate::generated::names::{ConnState, event as name, operation};
@@ -99,11 +100,11 @@ impl Engine {
         barrier: Barrier,
     ) -> Result<Arc<Self>, Error> {
         options.check()?;
-        let from_environment = std::env::var(URL_ENV).ok().filter(|url| !url.is_empty());
-        let address = match address {
-            "" => from_environment.as_deref().unwrap_or(DEFAULT_URL),
-            given => given,
-        };
+        let from_environment = std::env::var(URL_ENV).unwrap_or_default();
+        let address = [address, &from_environment].into_iter().find(|text| !clean(text).is_empty());
+        // As in the CLI, so that the same environment never sends a token in clear text.
+        let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+        let tls = options.has_tls() || TLS_ENVS.split(' ').any(is_set);
         let status = ConnStatus {
             state: ConnState::Connecting,
             reason: None,
@@ -112,7 +113,7 @@ impl Engine {
             missed: 0,
         };
         Ok(Arc::new(Self {
-            targets: Targets::parse(address)?,
+            targets: Targets::parse(address.unwrap_or(DEFAULT_URL), tls)?,
             owner: options.owner_id.clone().unwrap_or_else(default_owner),
             runtime: Handle::current(),
             services: Services::new(services),
@@ -336,7 +337,7 @@ impl Engine {
     pub(crate) async fn ask_token(&self) -> Result<String, Error> {
         let _turn = self.asking.lock().await;
         self.options.token.ask().await.map_err(|error| {
-            let text = hide(error, &lock(&self.tokens).last); // an error of the source may show the token
+            let text = hide(with_causes(&*error), &lock(&self.tokens).last); // the error may show the token
             failure(Code::ConnRefused, format!("token source: {text}"))
         })
     }

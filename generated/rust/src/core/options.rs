@@ -314,6 +314,11 @@ impl ConnectOptions {
         false
     }
 
+    /// Whether the program has set an option of TLS.
+    pub(crate) fn has_tls(&self) -> bool {
+        self.ca_file.is_some() || self.server_name.is_some() || self.client_certificate.is_some()
+    }
+
     pub(crate) fn check(&self) -> Result<(), Error> {
         let numbers = [
             self.in_flight,

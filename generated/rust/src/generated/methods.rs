@@ -281,6 +281,17 @@ pub enum QueueMessageState {
     Dead,
 }
 
+impl std::fmt::Display for QueueMessageState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Ready => "ready",
+            Self::Delayed => "delayed",
+            Self::Reserved => "reserved",
+            Self::Dead => "dead",
+        })
+    }
+}
+
 fn encode_queue_message_state(v: QueueMessageState) -> super::queue::QueueMessageState {
     match v {
         QueueMessageState::Ready => super::queue::QueueMessageState::Ready,
@@ -394,6 +405,18 @@ pub enum QueueGate {
     /// Its jobs with a group, a unique key or a concurrency limit wait until the handlers from before a failover or
     /// crash have stopped.
     Failover,
+}
+
+impl std::fmt::Display for QueueGate {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Open => "open",
+            Self::Paused => "paused",
+            Self::Concurrency => "concurrency",
+            Self::Rate => "rate",
+            Self::Failover => "failover",
+        })
+    }
 }
 
 fn decode_queue_gate(v: super::queue::QueueGate) -> QueueGate {
@@ -527,6 +550,21 @@ pub enum QueueJobState {
     Completed,
     /// It was cancelled, replaced or purged.
     Cancelled,
+}
+
+impl std::fmt::Display for QueueJobState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Unknown => "unknown",
+            Self::Ready => "ready",
+            Self::Delayed => "delayed",
+            Self::Blocked => "blocked",
+            Self::Running => "running",
+            Self::Dead => "dead",
+            Self::Completed => "completed",
+            Self::Cancelled => "cancelled",
+        })
+    }
 }
 
 fn decode_queue_job_state(v: super::queue::QueueJobState) -> QueueJobState {
@@ -665,6 +703,15 @@ pub enum StreamConsumerOrder {
     None,
 }
 
+impl std::fmt::Display for StreamConsumerOrder {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Stream => "stream",
+            Self::None => "none",
+        })
+    }
+}
+
 fn encode_stream_consumer_order(v: StreamConsumerOrder) -> super::stream::StreamConsumerOrder {
     match v {
         StreamConsumerOrder::Stream => super::stream::StreamConsumerOrder::Stream,
@@ -689,6 +736,15 @@ pub enum StreamConsumerStart {
     End,
 }
 
+impl std::fmt::Display for StreamConsumerStart {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::First => "first",
+            Self::End => "end",
+        })
+    }
+}
+
 fn encode_stream_consumer_start(v: StreamConsumerStart) -> super::stream::StreamConsumerStart {
     match v {
         StreamConsumerStart::First => super::stream::StreamConsumerStart::First,
@@ -708,6 +764,17 @@ pub enum StreamConsumerState {
     QueueFull,
     /// The next record cannot be read. Seek past it.
     Corrupt,
+}
+
+impl std::fmt::Display for StreamConsumerState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Reading => "reading",
+            Self::WindowFull => "window_full",
+            Self::QueueFull => "queue_full",
+            Self::Corrupt => "corrupt",
+        })
+    }
 }
 
 fn decode_stream_consumer_state(v: super::stream::StreamConsumerState) -> StreamConsumerState {
@@ -844,6 +911,16 @@ pub enum ScheduleMissedPolicy {
     All,
     /// Only one that is less than a minute old.
     Skip,
+}
+
+impl std::fmt::Display for ScheduleMissedPolicy {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Once => "once",
+            Self::All => "all",
+            Self::Skip => "skip",
+        })
+    }
 }
 
 fn encode_schedule_missed_policy(v: ScheduleMissedPolicy) -> super::schedule::ScheduleMissedPolicy {

@@ -11,6 +11,7 @@ use super::delivery::take;
 use super::message::QueueMessage;
 use super::outcomes::Outcome;
 use super::receive::Receive;
+use super::service::Consumers;
 use super::watchdog::Watchdog;
 use crate::base::clock::Once;
 use crate::base::error::{Error, closed};
@@ -23,10 +24,11 @@ use crate::generated::defaults::{QUEUE_CONCURRENCY, QUEUE_RESERVATION};
 use crate::generated::names::operation;
 use crate::generated::queue::QueueTakeRequest;
 
-/// Handles one message, in a task of its own: any function like `|message| async move { Ok(()) }`.
+/// Handles one message, in a task of its own: any function like `|message| async move { Ok(()) }`. Wrap it in
+/// [`handler`](crate::handler) if it captures state, or returns another error type such as `anyhow::Error`.
 ///
 /// Success completes the message. An error or a panic is logged and uses an attempt: the broker redelivers the message
-/// after a backoff, with the error's message as its `last_error`. To choose another outcome, call
+/// after a backoff, with the error's message and its causes as its `last_error`. To choose another outcome, call
 /// [`retry`](QueueMessage::retry), [`reject`](QueueMessage::reject) or [`snooze`](QueueMessage::snooze).
 ///
 /// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
@@ -177,6 +179,7 @@ impl QueueClient {
         let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
         let handler: Arc<Handler> = Arc::new(move |message| Box::pin(handler(message)));
         let receive = Receive::new((Arc::clone(&consumer), events), self, handler, busy, first);
+        engine.state::<Consumers>().add(&consumer);
         let ending = Arc::clone(&consumer);
         engine.spawn(background(receive.run()), move || {
             ending.stopped.set(Err(closed()));

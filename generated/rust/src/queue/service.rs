@@ -2,12 +2,14 @@
 
 //! What the consumers and subscriptions of queues share in a client.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::watch;
 
+use super::consumer::Consumer;
 use crate::base::clock::Once;
 use crate::base::error::Error;
+use crate::base::mutex::lock;
 use crate::base::operation::{Message, Request};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State, Work};
@@ -24,11 +26,23 @@ pub(crate) struct Consumers {
     pub failed: Once<Error>,
     /// Happens when the client begins to drain, so that its consumers stop.
     pub draining: Once<()>,
+    started: Mutex<Vec<Weak<Consumer>>>,
 }
 
 impl Consumers {
     pub fn new() -> Self {
-        Self { running: watch::Sender::new(()), failed: Once::new(), draining: Once::new() }
+        Self { running: watch::Sender::new(()), failed: Once::new(), draining: Once::new(), started: Mutex::default() }
+    }
+
+    pub(super) fn add(&self, consumer: &Arc<Consumer>) {
+        let mut started = lock(&self.started);
+        started.retain(|one| one.strong_count() > 0);
+        started.push(Arc::downgrade(consumer));
+    }
+
+    /// Whether a consumer takes messages. One whose handle was dropped does not, although its task may still run.
+    pub fn is_serving(&self) -> bool {
+        lock(&self.started).iter().filter_map(Weak::upgrade).any(|one| !one.stopped.happened())
     }
 }
 

@@ -14,7 +14,7 @@ use super::calls::{Invocation, enlist, withdraw, withdrawn};
 use super::client::{RpcClient, read_failure};
 use super::service::Workers;
 use crate::base::clock::Once;
-use crate::base::error::{Error, closed, coded, failure, invalid};
+use crate::base::error::{Error, closed, coded, failure, invalid, with_causes};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
@@ -33,9 +33,10 @@ use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
 use crate::transfer::upload::Upload;
 
-/// Serves one call, in a task of its own: any function like `|request| async move { Ok(request.body) }`.
+/// Serves one call, in a task of its own: any function like `|request| async move { Ok(request.body) }`. Wrap it in
+/// [`handler`](crate::handler) if it captures state, or returns another error type such as `anyhow::Error`.
 ///
-/// What it returns, bytes or text, is the last frame of the answer. The text of its error reaches the caller as
+/// What it returns, bytes or text, is the last frame of the answer. Its error's message and causes reach the caller as
 /// `rpc.backend_error`; a panic ends the call in the same way.
 ///
 /// Its future is dropped when the call is cancelled or past its deadline, or the session or the worker ends. A handler
@@ -234,7 +235,7 @@ impl RpcClient {
                     },
                     handler: Box::new(move |request| {
                         let result = handler(request);
-                        Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
+                        Box::pin(async { result.await.map(Into::into).map_err(|error| with_causes(&*error)) })
                     }),
                     places: Mutex::new(Arc::new(Semaphore::new(max_concurrent as usize))),
                     latest: Mutex::default(),
@@ -264,7 +265,7 @@ pub(crate) struct Worker {
     /// The last registration and its label.
     latest: Mutex<Option<(Arc<Session>, u64)>>,
     /// Happens when it registers no more, behind its 301.
-    stopped: Once<()>,
+    pub(super) stopped: Once<()>,
     /// Happens when its handlers are cancelled.
     closed: Once<()>,
     /// Happens when it has stopped and its last handler has ended.

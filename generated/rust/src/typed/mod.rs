@@ -47,6 +47,7 @@ mod stream;
 
 pub use call::Call;
 pub use codec::Codec;
+pub use handler::handler;
 pub use items::{Decoded, Items};
 pub use json::{Bytes, Json};
 pub use kv::{Changes, Kv};

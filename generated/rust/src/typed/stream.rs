@@ -86,7 +86,8 @@ impl<T: Send + 'static> Stream<T> {
     }
 
     /// Hands the records to a handler as jobs of a queue. One that does not decode becomes a dead letter without
-    /// reaching the handler, and is logged.
+    /// reaching the handler, and is logged. For captured state or another error type, see
+    /// [`handler`](super::handler()).
     ///
     /// # Errors
     ///

@@ -20,11 +20,17 @@ internal static class Signals
         using IDisposable ended = engine.Life.Token.OnCancelled(engine.Loop, closed.SetResult);
         Consumers consumers = engine.State<Consumers>();
         Task<Exception> failed = consumers.Failed.Task;
+        FitzEvent subject = new(FitzTelemetry.SystemName, "client");
+        bool isIdle = consumers.Running.Count == 0 && engine.State<RpcSessions>().Workers.Count == 0;
+        if (isIdle && !failed.IsCompleted && engine.Closed is null)
+        {
+            engine.Telemetry.Warn(subject, "waiting for a signal, but no consumer or RPC worker is running");
+        }
 
         await Clock.First(stop.Task, failed, closed.Task);
         Exception? closedEarly = stop.Task.IsCompleted ? null : engine.Life.Reason;
         using IDisposable slow = engine.Clock.After(SlowDrain, () => engine.Telemetry.Warn(
-            new(FitzTelemetry.SystemName, "client"),
+            subject,
             $"still draining (busy consumers: {consumers.Running.Count(one => one.IsBusy)}, outbox messages: "
             + $"{engine.State<Outboxes>().Held}, connection: {Failures.Word(engine.Status.Latest.State)}); "
             + "a second signal closes"));

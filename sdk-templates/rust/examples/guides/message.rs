@@ -20,7 +20,7 @@ async fn remind(client: &Client) -> Result {
     let id = client.queue().send(reminders, "order 42", options.headers([("locale", "de")])).await?;
     let mut messages = client.queue().peek(reminders, PeekOptions::default());
     while let Some(message) = messages.next().await.transpose()? {
-        println!("{:?}", message.state);
+        println!("{}", message.state);
     }
     client.queue().cancel(reminders, id, QueueCancelOptions::default()).await?;
     Ok(())

@@ -15,7 +15,7 @@ pub async fn run(client: &Client) -> Result {
     }
     let done = Arc::new(Notify::new());
     let served = Arc::clone(&done);
-    let handler = move |message| serve(message, Arc::clone(&served));
+    let handler = fitzwire::handler(async move |message| serve(message, &served).await);
     let consumer = client.queue().consume(ORDERS, handler, ConsumeOptions::default()).await?;
     tokio::select! {
         drained = client.run_until_signal() => Ok(drained?),
@@ -23,7 +23,7 @@ pub async fn run(client: &Client) -> Result {
     }
 }
 
-async fn serve(message: QueueMessage, done: Arc<Notify>) -> Result {
+async fn serve(message: QueueMessage, done: &Notify) -> Result {
     match (text(&message.body).as_str(), message.attempt) {
         ("milk", 1) => return Err("out of stock".into()), // retried after a backoff
         ("gravel", _) => {

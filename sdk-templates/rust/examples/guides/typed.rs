@@ -1,7 +1,9 @@
 //! A whole program that sends a typed job, handles it and reads its result.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
+use anyhow::Context;
 use fitzwire::{ConsumeOptions, QueueWaitOptions, SendOptions, typed};
 use serde::{Deserialize, Serialize};
 
@@ -18,11 +20,15 @@ struct Receipt {
 }
 
 #[tokio::main]
-pub async fn main() -> Result<(), fitzwire::Error> {
+pub async fn main() -> anyhow::Result<()> {
     let client = fitzwire::connect("").await?;
     let orders = typed::Queue::<Order, Receipt>::new(&client, "queue://acme/shop/orders");
 
-    let bill = async |order: Order, _| Ok(Receipt { total: order.quantity * 3 });
+    let prices = HashMap::from([("tea", 3), ("milk", 2)]);
+    let bill = typed::handler(async move |order: Order, _| {
+        let price = prices.get(order.item.as_str()).context("not on the menu")?;
+        anyhow::Ok(Receipt { total: order.quantity * price })
+    });
     let _consumer = orders.consume(bill, ConsumeOptions::default()).await?;
 
     let order = Order { customer: "ada".into(), item: "tea".into(), quantity: 2 };
@@ -30,7 +36,7 @@ pub async fn main() -> Result<(), fitzwire::Error> {
     let job = orders.wait(id, Duration::from_secs(30), QueueWaitOptions::default()).await?;
     match job.result {
         Some(receipt) => println!("completed, total {}", receipt.total),
-        None => println!("{:?}: {}", job.state, job.last_error),
+        None => println!("{}: {}", job.state, job.last_error),
     }
     client.close().await;
     Ok(())

@@ -1,5 +1,5 @@
-//! The warnings of consumers and outboxes. They go to the `tracing` subscriber, or to standard error if there is none
-//!
+//! The warnings of consumers, outboxes and held keys. They go to the `tracing` subscriber, or to standard error if
+//! there is none.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -12,7 +12,7 @@ use tracing::subscriber::NoSubscriber;
 
 use super::clock::Clock;
 use super::mutex::lock;
-use super::telemetry::TARGET;
+use super::telemetry::{TARGET, key_event};
 use crate::generated::defaults::QUEUE_LOG_INTERVAL;
 use crate::generated::names::event as name;
 
@@ -26,6 +26,17 @@ pub(crate) fn warn(message: &str) {
         let _ = writeln!(std::io::stderr(), "{message}");
     } else {
         let _ = catch_unwind(|| tracing::warn!(target: TARGET, "{message}"));
+    }
+}
+
+/// Logs the loss of a held key, whose error names the key. A loss that the program has caused by closing its client is
+/// only a debug event.
+pub(crate) fn held_key_lost(route: &str, key: &[u8], error: &dyn Display, closed: bool) {
+    const MESSAGE: &str = "held key was lost";
+    key_event(name::LEASE_LOST, MESSAGE, route, key, Some(error), !closed);
+    if !closed && has_no_subscriber() {
+        let line = Kind(name::LEASE_LOST, Some(MESSAGE)).of(route).error(error).line(0);
+        let _ = std::io::stderr().write_all(line.as_bytes());
     }
 }
 

@@ -1,3 +1,4 @@
+use super::short_address::{complete, no_scheme};
 use crate::base::error::{Error, invalid};
 use crate::generated::defaults::{SCHEME, TCP_PORT, WEBSOCKET_PATH, WEBSOCKET_PORT};
 
@@ -27,8 +28,9 @@ pub(crate) struct Address {
 
 impl Address {
     /// Reads one or more addresses. A comma separates two only if a scheme follows it. An address cannot have a
-    /// query, so a URL inside one is an error, and never a further member.
-    pub(super) fn parse_list(text: &str) -> Result<Vec<Self>, Error> {
+    /// query, so a URL inside one is an error, and never a further member. `tls` applies to short addresses.
+    pub(super) fn parse_list(text: &str, tls: bool) -> Result<Vec<Self>, Error> {
+        let text = &complete(text, tls)?;
         let (mut list, mut start) = (Vec::new(), 0);
         for (comma, _) in text.match_indices(',') {
             let rest = text[comma + 1..].trim_start_matches(' ');
@@ -69,7 +71,7 @@ impl Address {
         }
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         if authority.contains(',') {
-            return Err(invalid("address: each address of a list needs its scheme"));
+            return Err(no_scheme());
         }
         let strange = |c: char| "@?#\\".contains(c) || c.is_whitespace() || c.is_control();
         if rest.contains(strange) || (!websocket && path.len() > 1) {
@@ -83,18 +85,19 @@ impl Address {
         if host.is_empty() {
             return Err(invalid("address: no host"));
         }
-        let port = match port.strip_prefix(':') {
-            Some(digits) => digits.parse().ok().filter(|&port| port != 0),
-            None if port.is_empty() => Some(if websocket { WEBSOCKET_PORT } else { TCP_PORT }),
-            None => None,
+        let port = match port {
+            "" | ":" => Some(if websocket { WEBSOCKET_PORT } else { TCP_PORT }),
+            given => given.strip_prefix(':').and_then(|digits| digits.parse().ok()).filter(|&port| port != 0),
         };
+        // A URL escapes the percent sign before an IPv6 zone.
+        let zoned = host.split_once("%25").filter(|(_, zone)| !zone.is_empty());
         Ok(Self {
             websocket,
             tls,
             quic: scheme == "quic",
             unix: false,
             pin,
-            host: host.to_owned(),
+            host: zoned.map_or_else(|| host.to_owned(), |(ip, zone)| format!("{ip}%{zone}")),
             port: port.ok_or_else(|| invalid("address: the port must be 1 to 65535"))?,
             path: if path.len() > 1 { path } else { WEBSOCKET_PATH }.to_owned(),
         })
@@ -144,4 +147,36 @@ fn percent_decoded(text: &str) -> Option<String> {
         bytes.extend(rest.bytes());
     }
     String::from_utf8(bytes).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn describe(address: &Address) -> String {
+        let (scheme, path) = match (address.unix, address.websocket, address.tls) {
+            (true, ..) => ("unix", ""),
+            (_, true, tls) => (if tls { "wss" } else { "ws" }, address.path.as_str()),
+            (_, false, tls) => (if tls { "tls" } else { "tcp" }, ""),
+        };
+        let pin = address.pin.as_ref().map(|pin| format!("{PIN_PREFIX}{pin}@")).unwrap_or_default();
+        format!("{scheme}://{pin}{}{path}", address.server())
+    }
+
+    /// W-25.
+    #[test]
+    fn addresses_mean_what_the_vectors_say() {
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../conformance/vectors/testdata/addresses.json");
+        let vectors: Vec<serde_json::Value> = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
+        assert!(!vectors.is_empty());
+        for vector in vectors {
+            match Address::parse_list(vector["text"].as_str().unwrap(), vector["tls"] == true) {
+                Ok(list) => assert_eq!(vector["means"], list.iter().map(describe).collect::<serde_json::Value>()),
+                Err(error) => {
+                    let expected = vector["error"].as_str().is_some_and(|part| error.text().contains(part));
+                    assert!(expected && !error.text().contains("secret"), "{vector}: {error}");
+                }
+            }
+        }
+    }
 }

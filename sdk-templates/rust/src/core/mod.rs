@@ -15,6 +15,7 @@ mod session_heartbeat;
 pub(crate) mod session_io;
 mod session_refresh;
 pub(crate) mod session_requests;
+mod short_address;
 pub(crate) mod spans;
 pub(crate) mod status;
 pub(crate) mod subscription;

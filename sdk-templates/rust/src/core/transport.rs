@@ -145,8 +145,7 @@ fn check(address: &Address, options: &ConnectOptions) -> Result<(), Error> {
     if address.tls && !cfg!(feature = "rustls") {
         return Err(invalid("address: TLS needs the feature rustls of this crate"));
     }
-    let for_tls = options.ca_file.is_some() || options.server_name.is_some() || options.client_certificate.is_some();
-    if for_tls && !address.tls {
+    if options.has_tls() && !address.tls {
         return Err(invalid("address: TLS options were given for an address without TLS"));
     }
     Ok(())

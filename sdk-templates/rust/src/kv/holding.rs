@@ -1,6 +1,7 @@
 //! The task that takes a key, keeps it alive and releases it (K-39). None of that waits for the program.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use tokio::sync::watch;
 use crate::base::clock::{Finally, random};
 use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
+use crate::base::logging::held_key_lost;
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::base::telemetry::key_event;
@@ -147,7 +149,14 @@ impl Holding {
 
     /// Logs an event of the key.
     fn report(&self, name: &'static str, message: &str, error: Option<&Error>) {
-        key_event(name, message, &self.request.route, &self.request.key, error.map(|error| error as _));
+        key_event(
+            name,
+            message,
+            &self.request.route,
+            &self.request.key,
+            error.map(|error| error as _),
+            error.is_some(),
+        );
     }
 
     /// Sends one HOLD, and confirms a grant whose time is not known (L-95).
@@ -184,17 +193,25 @@ impl Holding {
         let held = &engine.state::<Holds>().held;
         lock(held).insert(self.request.holder, Arc::clone(tenure));
         let listed = Finally(|| drop(lock(held).remove(&self.request.holder)));
+        let closed = AtomicBool::new(false);
+        // A guard, because a program that returns from `main` at the loss drops this task before it runs again.
+        let logged = Finally(|| {
+            if let Some(lost) = tenure.end.get().and_then(|end| end.lost) {
+                held_key_lost(route, key, &lost, closed.load(Ordering::Relaxed));
+            }
+        });
         tokio::select! {
             biased;
             _ = tenure.ended() => {}
-            () = engine.closing.wait() => tenure.release(Some(lost(route, key, "the client was closed", None))),
+            () = engine.closing.wait() => {
+                closed.store(true, Ordering::Relaxed);
+                tenure.release(Some(lost(route, key, "the client was closed", None)));
+            }
             () = self.extend_on(tenure) => {}
         }
         drop(listed);
         let end = tenure.ended().await;
-        if let Some(lost) = &end.lost {
-            self.report(name::LEASE_LOST, "held key was lost", Some(lost));
-        }
+        drop(logged);
         let Some(delay) = end.release else { return Ok(()) };
         engine.clock().at_most(delay, engine.closing.wait()).await;
         self.release().await

@@ -215,12 +215,12 @@ impl Job {
     /// Logs a failure, and retries the message unless the handler has chosen another outcome or has not started.
     fn fail(&self, failed: &Failed, to: Stage) {
         if lock(&self.state).unfetched.is_some() {
-            self.fail_fetch(Verdict::postpone(), failed.chain());
+            self.fail_fetch(Verdict::postpone(), &failed.reason);
         } else if self.conclude(Verdict::retry(&failed.reason), &[Stage::Open], to, None)
             || self.stage() == Stage::Settled
         {
             let Reservation { route, id, .. } = &*self.reservation;
-            self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(failed.chain()));
+            self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(&failed.reason));
         }
     }
 

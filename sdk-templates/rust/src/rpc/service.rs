@@ -22,6 +22,11 @@ impl Workers {
     pub fn running(&self) -> Vec<Arc<Worker>> {
         lock(&self.list).clone()
     }
+
+    /// Whether a worker takes calls. One whose handle was dropped does not, although its task may still run.
+    pub fn is_serving(&self) -> bool {
+        lock(&self.list).iter().any(|one| !one.stopped.happened())
+    }
 }
 
 impl Service for Workers {

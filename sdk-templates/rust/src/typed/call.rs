@@ -54,7 +54,8 @@ impl<T: 'static, R: 'static> Call<T, R> {
     }
 
     /// Registers a handler that gets each decoded request with the untyped one, and returns the response. Otherwise it
-    /// is an [`RpcHandler`](crate::RpcHandler).
+    /// is an [`RpcHandler`](crate::RpcHandler). For captured state or another error type, see
+    /// [`handler`](super::handler()).
     ///
     /// If a request does not decode or a response does not encode, the caller gets `rpc.backend_error` with a message
     /// that names the field.

@@ -3,11 +3,12 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use crate::base::error::{Error, failure};
+use crate::base::error::{Error, failure, with_causes};
+use crate::core::options::Failure;
 use crate::generated::errors::Code;
 
-/// Turns values into bytes and back. The message of an error becomes that of `payload.invalid`, and may be logged or
-/// stored with a dead letter, so it should name the field and not quote its value.
+/// Turns values into bytes and back. An error's message and causes become the message of `payload.invalid`, which may
+/// be logged or stored with a dead letter, so they should name the field and not quote its value.
 pub trait Codec<T>: Send + Sync + 'static {
     /// Returns a value's bytes.
     ///
@@ -25,8 +26,8 @@ pub trait Codec<T>: Send + Sync + 'static {
 }
 
 /// Returns `payload.invalid` for a subject such as "the result" or "offset 3".
-fn invalid_payload(subject: impl Display, problem: impl Display) -> Error {
-    failure(Code::PayloadInvalid, format_args!("{subject}: {problem}"))
+fn invalid_payload(subject: impl Display, problem: Failure) -> Error {
+    failure(Code::PayloadInvalid, format_args!("{subject}: {}", with_causes(&*problem)))
 }
 
 /// A codec with the route of its handle.

@@ -1,4 +1,4 @@
-//! Turns a handler of values into one of messages, for queues and stream consumers.
+//! Adapts handlers of values, and turns them into handlers of messages for queues and stream consumers.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,6 +11,29 @@ use crate::generated::names::operation::QUEUE_PROCESS;
 use crate::queue::message::QueueMessage;
 
 type Handling = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
+
+/// A function of two arguments. Unlike `Fn`, it lets a signature return a closure with an opaque future.
+pub trait Handler<T, M>: Fn(T, M) -> <Self as Handler<T, M>>::Future {
+    /// What the function returns.
+    type Future;
+}
+
+impl<T, M, F, H: Fn(T, M) -> F> Handler<T, M> for H {
+    type Future = F;
+}
+
+/// Is [`handler`](crate::handler) for a typed handle, whose handler gets a value with its message or request.
+///
+/// Use it for an async closure that captures state, or for an error type such as `anyhow::Error`.
+pub fn handler<T, M, R, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
+    handle: impl AsyncFn(T, M) -> Result<R, E>,
+) -> impl Handler<T, M, Future = impl Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>>> {
+    let handle = Arc::new(handle);
+    move |value, message| {
+        let handle = Arc::clone(&handle);
+        async move { handle(value, message).await.map_err(Into::into) }
+    }
+}
 
 /// Returns a handler that decodes each job, and with a codec for results sets what `handler` returns as its result.
 pub(super) fn decoding<T: Send + 'static, R: Send + 'static, F>(

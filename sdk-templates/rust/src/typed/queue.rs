@@ -135,7 +135,8 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     }
 
     /// Starts a consumer whose handler gets each job with its message, and returns the job's result. Otherwise it is a
-    /// [`QueueHandler`](crate::QueueHandler).
+    /// [`QueueHandler`](crate::QueueHandler). For captured state or another error type, see
+    /// [`handler`](super::handler()).
     ///
     /// A job that does not decode becomes a dead letter without reaching the handler, and is logged. So does one whose
     /// result does not encode or is too large, because a retry would repeat its effects.

@@ -8,7 +8,7 @@ use fitzwire::{
 };
 use futures_util::FutureExt;
 
-use crate::support::jobs::{HOUR, broker, with_client};
+use crate::support::jobs::{BROKER_URL, HOUR, broker, pass_in_child, with_client};
 
 const KEYS: &str = "kv://a/b/c";
 
@@ -142,4 +142,24 @@ async fn an_invalid_ttl_fails_its_transaction() {
         assert_eq!(client.kv().get(KEYS, "a").await.unwrap(), None);
     })
     .await;
+}
+
+/// K-39.
+#[tokio::test]
+async fn a_lost_key_is_logged_without_a_subscriber_unless_its_client_closes() {
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        let stderr = pass_in_child(&broker(&["--limit=heartbeat_ms=0"]));
+        let start = format!("fitz.lease.lost \"held key was lost\" route={KEYS:?} error=");
+        assert!(stderr.lines().count() == 1 && stderr.starts_with(&start) && stderr.contains("leader"), "{stderr}");
+        return;
+    };
+    let closing = fitzwire::connect(&url).await.unwrap();
+    let _held = closing.kv().hold(KEYS, "other", "me", HOUR, HoldOptions::default()).await.unwrap();
+    closing.close().await;
+
+    let clock = ManualClock::default();
+    let client = ConnectOptions::new().clock(&clock).connect(&url).await.unwrap();
+    let held = hold(&client).await.unwrap();
+    clock.advance(HOUR);
+    assert_eq!(held.state(), LeaseState::Lost); // and the program ends before any task has run
 }

@@ -1,12 +1,13 @@
 //! `run_until_signal`, in child processes that get real signals.
 
+use std::io::Write;
 use std::path::Path;
 use std::pin::pin;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use fitzwire::testing::ManualClock;
-use fitzwire::{Code, ConnState, ConnectOptions, ConsumeOptions, QueueMessageState, SendOptions};
+use fitzwire::{Code, ConnState, ConnectOptions, ConsumeOptions, QueueMessageState, SendOptions, ServeOptions};
 use futures_util::FutureExt;
 use tokio::sync::{mpsc, oneshot};
 
@@ -59,6 +60,35 @@ async fn the_first_signal_drains_and_the_second_closes() {
     }
     let (closed, ()) = tokio::join!(watcher.run_until_signal(), watcher.close());
     assert_eq!(closed.unwrap_err().code(), Code::ConnClosed);
+}
+
+#[tokio::test]
+async fn waiting_with_nothing_to_run_is_logged() {
+    const IDLE: &str = "waiting for a signal, but no consumer or RPC worker is running";
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        assert_eq!(pass_in_child(&broker(&[])), format!("{IDLE}\nconsumer\n{IDLE}\nworker\n{IDLE}\nclosed\n"));
+        return;
+    };
+    let client = fitzwire::connect(&url).await.unwrap();
+    let begin = || client.run_until_signal().now_or_never();
+    let mark = |text| writeln!(std::io::stderr(), "{text}").unwrap();
+    begin();
+
+    let consumer = client.queue().consume(JOBS, async |_| Ok(()), ConsumeOptions::default()).await.unwrap();
+    begin();
+    mark("consumer");
+    drop(consumer);
+    begin();
+
+    let worker = client.rpc().serve("rpc://a/b/c", async |_| Ok(""), ServeOptions::default()).await.unwrap();
+    begin();
+    mark("worker");
+    drop(worker);
+    begin();
+
+    client.close().await;
+    mark("closed");
+    begin();
 }
 
 /// Whether a process catches SIGINT, which `run_until_signal` does after SIGTERM.

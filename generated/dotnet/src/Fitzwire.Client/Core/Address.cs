@@ -13,6 +13,7 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
     public const string PinPrefix = "sha256:";
 
     private const int PinDigits = 64;
+    private const string PortRange = "the port must be 1 to 65535";
     private const string UnixPrefix = "unix://";
 
     public bool Unix { get; init; }
@@ -36,11 +37,11 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
 
     /// <summary>
     /// Reads one or more addresses. A comma separates two only if a scheme follows it. An address cannot have a query,
-    /// so a URL inside one is an error, and never a further member.
+    /// so a URL inside one is an error, and never a further member. The flag for TLS applies to short addresses.
     /// </summary>
-    public static Address[] ParseList(string text)
+    public static Address[] ParseList(string text, bool tls = false)
     {
-        Address[] list = [.. Separator().Split(text).Select(Parse)];
+        Address[] list = [.. Separator().Split(ShortAddress.Complete(text, tls)).Select(Parse)];
         if (list.All(address => address.Tls == list[0].Tls)) return list;
         throw Failures.Invalid("address: a list must not mix addresses with and without TLS");
     }
@@ -76,6 +77,16 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
     [GeneratedRegex("^[A-Za-z]+://[^/?#]*,")]
     private static partial Regex CommaInHost();
 
+    [GeneratedRegex("^[A-Za-z]+://([:/]|$)")]
+    private static partial Regex NoHost();
+
+    [GeneratedRegex("^[A-Za-z]+://[^/]*:[0-9]{5,}(/|$)")]
+    private static partial Regex LongPort();
+
+    /// <summary>The percent sign before an IPv6 zone, as a URL writes it.</summary>
+    [GeneratedRegex("%25(?=.)")]
+    private static partial Regex EscapedZone();
+
     [GeneratedRegex("^/([^%?#]|%[0-9A-Fa-f]{2})+$")]
     private static partial Regex SocketPath();
 
@@ -97,8 +108,12 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
     private static Address ParseWithoutPin(string text)
     {
         if (IsUnix(text)) return ParseUnix(text[UnixPrefix.Length..]);
-        if (CommaInHost().IsMatch(text)) throw Failures.Invalid("address: each address of a list needs its scheme");
-        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url)) throw Failures.Invalid("address: not a URL");
+        if (CommaInHost().IsMatch(text)) throw ShortAddress.NoScheme();
+        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url))
+        {
+            string problem = NoHost().IsMatch(text) ? "no host" : LongPort().IsMatch(text) ? PortRange : "not a URL";
+            throw Failures.Invalid($"address: {problem}");
+        }
         (bool webSocket, bool tls) = url.Scheme switch
         {
             Defaults.Scheme or "tcp" => (false, false),
@@ -121,7 +136,8 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
         string server = text.Split('/', '\\', '?', '#')[2];
         bool given = server.LastIndexOf(':') > server.LastIndexOf(']') && !server.EndsWith(':');
         if (!given) port = webSocket ? Defaults.WebSocketPort : Defaults.TcpPort;
-        if (port == 0) throw Failures.Invalid("address: the port must be 1 to 65535");
-        return new(webSocket, tls, url.DnsSafeHost, port, plain ? Defaults.WebSocketPath : url.AbsolutePath);
+        if (port == 0) throw Failures.Invalid($"address: {PortRange}");
+        string host = EscapedZone().Replace(url.DnsSafeHost, "%");
+        return new(webSocket, tls, host, port, plain ? Defaults.WebSocketPath : url.AbsolutePath);
     }
 }

@@ -167,7 +167,10 @@ internal sealed class Hold : Tenure<FitzException>
     {
         _holds.Held.Remove(this);
         if (!base.End(lost)) return false;
-        if (lost is not null) Engine.Event(Claim.Event(FitzTelemetry.LeaseLostEvent, lost));
+        if (lost is null) return true;
+        FitzEvent happened = Claim.Event(FitzTelemetry.LeaseLostEvent, lost);
+        Engine.Event(happened);
+        if (!_holds.Accepting.IsOver) Engine.Telemetry.Warn(happened, "held key was lost"); // else the client closes
         return true;
     }
 

@@ -19,7 +19,8 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <remarks>
     /// A body must have every <c>required</c> member, and every constructor parameter that is not nullable and has no
     /// default. A member that is not nullable must not be null, a time must have a zone, and a number must be finite.
-    /// Public fields are included, members without a public setter are read too, and unknown names are ignored.
+    /// Public fields are included, members without a public setter are read too, and unknown names are ignored. A
+    /// name may differ in case, unless its object also has the exact name.
     /// </remarks>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
     [RequiresDynamicCode(JsonRules.Reflects)]
@@ -53,7 +54,7 @@ public sealed class JsonCodec<T> : ICodec<T>
     {
         try
         {
-            return NotNull(JsonSerializer.Deserialize(body.Span, _type));
+            return NotNull(JsonSerializer.Deserialize(ExactNames.Prefer(body, _type).Span, _type));
         }
         catch (JsonException error)
         {

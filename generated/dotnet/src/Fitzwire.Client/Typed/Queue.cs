@@ -167,11 +167,50 @@ public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
 }
 
 /// <summary>The record of a job with its decoded result.</summary>
-/// <param name="Raw">The untyped record, with the attempts, the progress and the last error.</param>
+/// <param name="Raw">The untyped record, with the result's bytes.</param>
 /// <param name="HasResult">Whether the job has completed with a result that the broker has kept.</param>
 /// <param name="Result">The result. Without one it is null, or the default of a value type.</param>
 public sealed record TypedJobRecord<TResult>(QueueJobRecord Raw, bool HasResult, TResult? Result)
 {
-    /// <summary>The job's state.</summary>
+    /// <inheritdoc cref="QueueJobRecord.Id"/>
+    public ulong Id => Raw.Id;
+
+    /// <inheritdoc cref="QueueJobRecord.State"/>
     public QueueJobState State => Raw.State;
+
+    /// <inheritdoc cref="QueueJobRecord.Attempts"/>
+    public uint Attempts => Raw.Attempts;
+
+    /// <inheritdoc cref="QueueJobRecord.MaxAttempts"/>
+    public uint MaxAttempts => Raw.MaxAttempts;
+
+    /// <inheritdoc cref="QueueJobRecord.Priority"/>
+    public int Priority => Raw.Priority;
+
+    /// <inheritdoc cref="QueueJobRecord.Group"/>
+    public string Group => Raw.Group;
+
+    /// <inheritdoc cref="QueueJobRecord.Unique"/>
+    public string Unique => Raw.Unique;
+
+    /// <inheritdoc cref="QueueJobRecord.LastError"/>
+    public string LastError => Raw.LastError;
+
+    /// <inheritdoc cref="QueueJobRecord.Progress"/>
+    public string Progress => Raw.Progress;
+
+    /// <inheritdoc cref="QueueJobRecord.ResultDropped"/>
+    public bool ResultDropped => Raw.ResultDropped;
+
+    /// <inheritdoc cref="QueueJobRecord.SentAt"/>
+    public DateTimeOffset? SentAt => Raw.SentAt;
+
+    /// <inheritdoc cref="QueueJobRecord.ReadyAt"/>
+    public DateTimeOffset? ReadyAt => Raw.ReadyAt;
+
+    /// <inheritdoc cref="QueueJobRecord.ExpiresAt"/>
+    public DateTimeOffset? ExpiresAt => Raw.ExpiresAt;
+
+    /// <inheritdoc cref="QueueJobRecord.FinishedAt"/>
+    public DateTimeOffset? FinishedAt => Raw.FinishedAt;
 }

@@ -92,6 +92,7 @@ internal sealed partial class Telemetry
             Interlocked.Decrement(ref _unwritten);
             Activity.Current = null;
             string route = Printable(happened.Route ?? "");
+            if (happened.HeldKey is { } key) text += $": {Printable(key)}";
             if (_logger is not null) LogWarning(_logger, happened.Error, happened.Name, route, text);
             else WriteError($"{happened.Name} {route} {text}", happened.Error);
         }

@@ -41,8 +41,9 @@ internal sealed class Engine
         Barrier = barrier;
         _leave = leave;
         Options = options.Checked();
-        string? url = Options.Url ?? Environment.GetEnvironmentVariable(Defaults.UrlEnvironment);
-        Address[] addresses = Address.ParseList(string.IsNullOrEmpty(url) ? Defaults.Url : url);
+        string?[] given = [Options.Url, Environment.GetEnvironmentVariable(Defaults.UrlEnvironment)];
+        string url = Array.Find(given, text => ShortAddress.Clean(text ?? "") != "") ?? Defaults.Url;
+        Address[] addresses = Address.ParseList(url, Options.Tls is not null || ShortAddress.TlsInEnvironment);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
         Telemetry = new(addresses[0].Endpoint, Options.Logger);
         Loop = Options.Loop!;
@@ -269,7 +270,8 @@ internal sealed class Engine
         catch (FitzException error)
         {
             refused = error;
-            throw;
+            // The error also reaches the status, the log and a host's start, where no operation would add the address.
+            throw Failures.Named(FitzTelemetry.ConnectOperation, _targets.Servers, error);
         }
         finally
         {

@@ -11,6 +11,10 @@ public sealed class FitzClientOptions
     /// WebSocket, and with TLS <c>fitzs://</c>, <c>tls://</c> or <c>wss://</c>; a port that is left out is that of the
     /// default listener. The default is the environment variable FITZ_URL, else a broker on this machine.
     /// <para>
+    /// <c>host:port</c> is TCP, or WebSocket if it has a path or the port 4190. It uses TLS if <see cref="Tls"/>, or a
+    /// TLS variable of the CLI such as FITZ_CA_FILE, is set.
+    /// </para>
+    /// <para>
     /// <c>unix:///path</c> is a Unix socket. <c>fitzs://sha256:HEX@host:port</c> pins the broker's key, in place of a
     /// CA. The nodes of a cluster are several addresses separated by commas. Every IP address of every name is tried.
     /// </para>

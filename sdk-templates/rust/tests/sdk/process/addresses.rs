@@ -8,7 +8,9 @@ use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::support::chance::one_schedule;
+use crate::support::child;
 use crate::support::fitzd::BINARY;
+use crate::support::jobs::{BROKER_URL, broker};
 
 /// The longest delay before the first attempt to reconnect.
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
@@ -128,4 +130,21 @@ fn the_backoff_starts_over_after_a_failover_but_not_in_a_crash_loop() {
         assert!(last_outage(&clock, short, TestBroker::restart).await >= 10 * FIRST_BACKOFF);
         assert!(last_outage(&clock, stable, TestBroker::cut).await >= 10 * FIRST_BACKOFF);
     });
+}
+
+/// W-25.
+#[tokio::test]
+async fn a_short_address_in_the_environment_connects_and_follows_the_tls_variables() {
+    if std::env::var_os(BROKER_URL).is_none() {
+        let broker = broker(&[]);
+        let short = broker.url().trim_start_matches("fitz://");
+        for server_name in ["", "broker"] {
+            let variables = [(BROKER_URL, short), ("FITZ_URL", short), ("FITZ_SERVER_NAME", server_name)];
+            child::pass(child::command().envs(variables));
+        }
+        return;
+    }
+    let connected = fitzwire::connect(" ").await.map(drop).map_err(|error| error.code());
+    let plain = std::env::var("FITZ_SERVER_NAME").unwrap().is_empty();
+    assert_eq!(connected, if plain { Ok(()) } else { Err(Code::ConnRefused) }); // the broker has no TLS
 }
