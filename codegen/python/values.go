@@ -107,9 +107,13 @@ func (f *file) unset(v *descriptor.Value) string {
 func optional(annotation string) string { return strings.TrimSuffix(annotation, " | None") + " | None" }
 
 // orUnset returns the expression for the value x of a caller, in which an option's None becomes its default.
-func (f *file) orUnset(v *descriptor.Value, x string) string {
+// received says whether the value is a field of a type that the broker also returns.
+func (f *file) orUnset(v *descriptor.Value, x string, received bool) string {
 	if !v.Omittable || v.Nullable || v.Optional() && v.Fraction == nil && f.encode(v, x, "") == x { // "or None" follows
 		return x
+	}
+	if received { // its annotation has no None, for the sake of its readers, so a checker would reject a comparison
+		return fmt.Sprintf("(%s or %s)", x, f.unset(v))
 	}
 	return fmt.Sprintf("(%s if %s is None else %[2]s)", f.unset(v), x)
 }
@@ -172,9 +176,9 @@ func (f *file) encoder(t *descriptor.Type) {
 		f.P("    with %s(operation, v.%s):", f.helper(".._base.failures", "naming"), local(subject.Name))
 		indent += "    "
 	}
-	f.splitDurations(indent, t.Fields, "v.")
+	f.splitDurations(indent, t.Fields, "v.", t.Received)
 	f.P("%sreturn %s(", indent, wire)
-	f.wireArguments(indent+"    ", t.Fields, "v.", "operation")
+	f.wireArguments(indent+"    ", t.Fields, "v.", "operation", t.Received)
 	f.P("%s)", indent)
 }
 
@@ -184,7 +188,7 @@ func splitVariable(v *descriptor.Value) string { return "_split_" + v.Name }
 
 // splitDurations writes the statements that check and split each duration with a fraction. The
 // prefix makes a value's name an expression.
-func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string) {
+func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string, received bool) {
 	for _, v := range values {
 		if v.Fraction == nil {
 			continue
@@ -194,16 +198,16 @@ func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix 
 			most = ", " + f.limit(v.Max)
 		}
 		f.P("%s%s = %s(%s, %s%s)", indent, splitVariable(v), f.helper(".._core.method", "encode_split"),
-			quoted(v.Name), f.orUnset(v, prefix+local(v.Name)), most)
+			quoted(v.Name), f.orUnset(v, prefix+local(v.Name), received), most)
 	}
 }
 
 // wireArguments writes the keyword arguments that give a wire record its public values. It follows
 // splitDurations.
-func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string) {
+func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string, received bool) {
 	for _, v := range values {
 		if v.Fraction == nil {
-			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, f.orUnset(v, prefix+local(v.Name)), operation))
+			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, f.orUnset(v, prefix+local(v.Name), received), operation))
 			continue
 		}
 		f.P("%s%s=%s[0],", indent, local(v.Field.Name), splitVariable(v))

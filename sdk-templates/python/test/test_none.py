@@ -102,6 +102,8 @@ async def call_with_nones(owner: object, scheme: str, stack: AsyncExitStack, blo
                 stack.enter_context(result)
             elif inspect.isasyncgen(result) and name in ("peek", "scan"):
                 assert [item async for item in result] == []
+            elif name == "read":  # a reader looks at its options when it is iterated
+                assert len(list(result) if blocking else [item async for item in result]) <= 1
         except fitzwire.FitzError as error:
             assert error.from_broker and not isinstance(error, fitzwire.ConfigError), f"{name}: {error}"
 

@@ -72,8 +72,8 @@ def encode_schedule_entry(operation: Named, v: ScheduleEntry) -> WireScheduleEnt
         return WireScheduleEntry(
             route=_encode_route(_parse_route, SCHEDULE_ROUTES, v.route),
             cron=v.cron,
-            payload=_bytes_of((b"" if v.payload is None else v.payload), "payload"),
-            mode=WireScheduleDeliveryMode.SINGLE if (False if v.single is None else v.single) else WireScheduleDeliveryMode.BROADCAST,
+            payload=_bytes_of((v.payload or b""), "payload"),
+            mode=WireScheduleDeliveryMode.SINGLE if (v.single or False) else WireScheduleDeliveryMode.BROADCAST,
         )
 
 

@@ -98,15 +98,15 @@ class StreamClient(BlockingStreamMethods):
         """Returns a reader that starts at the position from_ and ends after the last record of the matching logs."""
         reading = Reading(
             selector=selector,
-            from_=from_,
+            from_=0 if from_ is None else from_,
             types=types,
             except_types=except_types,
             type_prefix=type_prefix,
             page_size=page_size,
-            from_end=from_end,
+            from_end=bool(from_end),
             since=since,
             data_id=data_id,
-            fail_on_removed=fail_on_removed,
+            fail_on_removed=bool(fail_on_removed),
             follow=False,
         )
         return StreamReader(self._connection, reading)
@@ -128,15 +128,15 @@ class StreamClient(BlockingStreamMethods):
         """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects."""
         reading = Reading(
             selector=selector,
-            from_=from_,
+            from_=0 if from_ is None else from_,
             types=types,
             except_types=except_types,
             type_prefix=type_prefix,
             page_size=page_size,
-            from_end=from_end,
+            from_end=bool(from_end),
             since=since,
             data_id=data_id,
-            fail_on_removed=fail_on_removed,
+            fail_on_removed=bool(fail_on_removed),
             follow=True,
         )
         return StreamReader(self._connection, reading)
