@@ -53,6 +53,7 @@ parts:
   - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
   - {task: "guides:python", minutes: 0.3, ignores: *not-python, reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python, reads: [tools/cmd/fitz-up/]}
+  - {task: "test:celery:oldest", minutes: 1, ignores: *not-python}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
   - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}

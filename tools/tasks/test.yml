@@ -34,7 +34,7 @@ tasks:
         test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet fleet:sdk:all conformance:repeat
         conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
         test:connectors 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
-        test:release test:tutorial test:celery test:adapters:full soak
+        test:release test:tutorial test:celery test:celery:older test:adapters:full soak
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project, and lint the target for cargo-fuzz
@@ -53,6 +53,31 @@ tasks:
         (cd sdk-templates/python && ../../.task/python/bin/python -m pytest -ra --long -m long) || status=1
         .task/python/bin/python sdk-templates/python/test/celery_suites.py {{.CLI_ARGS}} || status=1
         exit $status
+
+  test:celery:oldest:
+    desc: Run the quick Celery tests that depend most on its version with the oldest Celery and kombu that the SDK accepts
+    cmds:
+      - task: celery:with
+        vars: {CELERY: 5.5.0, KOMBU: 5.5.2, TESTS: 'test/test_celery_*.py -k "not (worker or twelve or eventlet) or chains_groups"'}
+
+  test:celery:older:
+    desc: Run all of Fitz's Celery tests, including the long ones, with Celery 5.5 and 5.6
+    cmds:
+      - task: celery:with
+        vars: {CELERY: 5.5.0, KOMBU: 5.5.2, TESTS: 'test/test_celery_*.py --long'}
+      - task: celery:with
+        vars: {CELERY: 5.6.3, KOMBU: 5.6.2, TESTS: 'test/test_celery_*.py --long'}
+
+  celery:with:
+    internal: true
+    dir: sdk-templates/python
+    vars: {PYTHON: ../../.task/python/bin/python, PACKAGES: '{{.ROOT_DIR}}/.task/celery-{{.CELERY}}-kombu-{{.KOMBU}}'}
+    cmds:
+      - go -C ../.. run ./tools/cmd/sdktest --build python
+      - >-
+        test -d "{{.PACKAGES}}/celery" ||
+        {{.PYTHON}} -m pip install --quiet --disable-pip-version-check --no-deps --target "{{.PACKAGES}}" celery=={{.CELERY}} kombu=={{.KOMBU}}
+      - PYTHONPATH="{{.PACKAGES}}" {{.PYTHON}} -m pytest -ra {{.TESTS}}
 
   test:disk:
     desc: Run 30 minutes of power cuts, deletes on a full disk, and a 2 GB attachment

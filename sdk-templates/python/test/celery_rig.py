@@ -8,6 +8,7 @@ import hmac
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 from collections.abc import Generator
@@ -49,14 +50,22 @@ class Rig:
 
     def worker(self, *flags: str, mingle: bool = False, **settings: Any) -> subprocess.Popen[bytes]:
         """Starts a worker with any settings of its own, and returns when it is ready. It logs to the test's output."""
-        command = [sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", f"--hostname={uuid4().hex}@test"]
-        command += [*flags] if mingle else ["--without-mingle", *flags]
-        environment = {**os.environ, **self._environment, "CELERY_TEST_SETTINGS": json.dumps(self.settings | settings)}
-        process = subprocess.Popen(command, cwd=Path(__file__).parent, env=environment, start_new_session=True)
-        self._cleanup.callback(kill, process)
+        flags = flags if mingle else ("--without-mingle", *flags)
+        own = json.dumps(self.settings | settings)
+        process = self.start("worker", f"--hostname={uuid4().hex}@test", *flags, CELERY_TEST_SETTINGS=own)
         early = list(iter(self.event, "ready"))
         for event in early:  # of tasks that were waiting
             self.fitz.queue.send(self._events, event, priority=1)
+        return process
+
+    def start(self, *arguments: str, stderr: int | None = None, **variables: str) -> subprocess.Popen[bytes]:
+        """Starts a command of `celery`, with further environment variables."""
+        command = [sys.executable, "-m", "celery", "-A", "celery_tasks", *arguments]
+        variables = {**os.environ, **self._environment, "CELERY_TEST_SETTINGS": json.dumps(self.settings), **variables}
+        folder = Path(__file__).parent
+        process = subprocess.Popen(command, cwd=folder, env=variables, stderr=stderr, start_new_session=True)
+        self._cleanup.enter_context(process)
+        self._cleanup.callback(kill, process)
         return process
 
     def event(self, wait: int = WAIT) -> str:
@@ -106,3 +115,41 @@ def jwt(*grants: str, **claims: object) -> str:
 def token_broker(binary: Path, folder: Path, *flags: str) -> BrokerProcess:
     (secret := folder / "secret").write_text(SECRET)
     return BrokerProcess(binary=binary, args=[f"--hmac-secret-file={secret}", "--auth=token", "--family=a=1", *flags])
+
+
+class Nodes:
+    """A single broker or a cluster, with data directories and fixed ports."""
+
+    def __init__(self, cleanup: ExitStack, binary: Path, folder: Path, count: int) -> None:
+        with ExitStack() as held:
+            ports = [
+                held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(2 * count)
+            ]
+        self.urls = [f"fitz://127.0.0.1:{port}" for port in ports[:count]]
+        members = ",".join(f"n{index}=127.0.0.1:{port}" for index, port in enumerate(ports[count:]))
+        self._commands = [
+            [binary, f"--tcp=127.0.0.1:{port}", "--http=off", "--admin=off", f"--data-dir={folder / str(index)}"]
+            + ([f"--cluster-nodes={members}", f"--node=n{index}"] if count > 1 else [])
+            for index, port in enumerate(ports[:count])
+        ]
+        if count > 1:
+            subprocess.run([binary, "cluster", "init", folder / "0"], check=True)
+        self._processes = [subprocess.Popen(command) for command in self._commands]
+        cleanup.callback(lambda: [self.kill(index) for index in range(count)])
+        self._await_service()
+
+    def _await_service(self) -> None:
+        for url in self.urls:
+            fitzwire.sync.connect(url, wait_for_broker=True).close()
+
+    def kill(self, index: int) -> None:
+        self._processes[index].kill()
+        self._processes[index].wait()
+
+    def freeze(self, index: int) -> None:
+        """Makes a node silent, while its connections stay open."""
+        self._processes[index].send_signal(signal.SIGSTOP)
+
+    def start(self, index: int) -> None:
+        self._processes[index] = subprocess.Popen(self._commands[index])
+        self._await_service()

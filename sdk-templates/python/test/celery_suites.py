@@ -43,12 +43,16 @@ CELERY_TESTS = [
 ]
 """The tests that use the configured broker and backend. The others name their own, or need none."""
 
-ABOUT_REDIS = "test_task_redis_result_backend or test_redis_subscribed_channels_leak or test_chord_on_error"
+ABOUT_REDIS = (
+    "test_ignoring_result_no_subscriptions or test_asyncresult_forget_cancels_subscription"
+    " or test_asyncresult_get_cancels_subscription or test_redis_subscribed_channels_leak or test_chord_on_error"
+)
 """The tests among them that look at the keys and channels of the Redis backend."""
 
 KNOWN = {
     "test_BasePriority::test_publish_consume": "it expects several messages from one drain_events",
     "test_BasePriority::test_publish_requeue_consume": "it expects several messages from one drain_events",
+    "test_BaseFailover::test_failover_switches_to_alternate_url": "the SDK, not kombu, chooses among the URLs",
     "test_Inspect::test_scheduled": "the broker holds a task until its ETA",
     "test_chord::test_error_propagates_from_chord": "Celery issue 6437, which affects Redis too",
     "test_chain::test_chord_header_id_duplicated_on_rabbitmq_msg_duplication[redis-group-ids]": "it needs RabbitMQ",
@@ -66,6 +70,13 @@ def connection():
 @pytest.fixture
 def invalid_connection():
     return kombu.Connection(os.environ["TEST_CLOSED"])
+
+@pytest.fixture
+def failover_connection():
+    return kombu.Connection(os.environ["TEST_CLOSED"] + ";" + os.environ["TEST_BROKER"])
+
+class test_BaseFailover(common.BaseFailover):
+    pass
 
 for name in "BasicFunctionality BaseExchangeTypes BaseTimeToLive BasePriority BaseMessage BaseEventLoop".split():
     globals()[f"test_{name}"] = type(f"test_{name}", (getattr(common, name),), {})

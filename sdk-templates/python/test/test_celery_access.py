@@ -3,12 +3,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import ssl
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -17,7 +19,7 @@ from uuid import uuid4
 import pytest
 from celery import Celery
 from celery.app.trace import trace_task
-from celery.exceptions import SoftTimeLimitExceeded
+from celery.exceptions import SoftTimeLimitExceeded, TimeLimitExceeded
 from celery_rig import WAIT, Rig, jwt, token_broker
 from kombu import Connection
 
@@ -200,10 +202,58 @@ def test_a_chain_stays_unfinished_while_the_broker_is_full(rig: Rig, monkeypatch
         raise fitzwire.BrokerUnavailable(code="queue.full", retry="backoff", outcome="rejected")
 
     monkeypatch.setattr(fitzwire.QueueClient, "send", reject)
+    rig.app.backend.get_state("connect")
     options = {"outage_timeout": 1 if limit == "outage_timeout" else 3600}
     seconds = 0.001 if limit == "hard" else None
     result = attempt(rig, succeed, {"chain": [NEXT]}, seconds, broker_transport_options=options)
     assert result == Unfinished("queue.full", permanent=False)
+
+
+@pytest.mark.parametrize("limit", ["hard", "soft"])
+def test_a_chain_stays_unfinished_if_the_broker_is_silent_until_a_time_limit(
+    rig: Rig, monkeypatch: pytest.MonkeyPatch, limit: str
+) -> None:
+    async def stay_silent(*_: object, **__: object) -> None:
+        if limit == "soft":
+            raise SoftTimeLimitExceeded
+        await asyncio.sleep(WAIT)
+
+    monkeypatch.setattr(fitzwire.QueueClient, "send", stay_silent)
+    result = attempt(rig, succeed, {"chain": [NEXT]}, 0.001 if limit == "hard" else None)
+    assert "has not replied" in result.cause and not result.permanent
+
+
+def test_a_soft_time_limit_fails_a_task_that_is_reporting_its_progress(rig: Rig, monkeypatch: Any) -> None:
+    def interrupt(*_: object, **__: object) -> None:
+        monkeypatch.undo()
+        raise SoftTimeLimitExceeded
+
+    def report_progress(task: Any) -> None:
+        task.update_state(state="PROGRESS")
+
+    monkeypatch.setattr(fitzwire.KvClient, "set", interrupt)
+    assert attempt(rig, report_progress) == "FAILURE"
+
+
+def test_a_successor_waits_for_room_even_without_publish_retries(rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
+    def reject_once(*_: object, **__: object) -> None:
+        monkeypatch.undo()
+        raise fitzwire.BrokerUnavailable(code="queue.full", retry="backoff", outcome="rejected")
+
+    monkeypatch.setattr(fitzwire.QueueClient, "send", reject_once)
+    assert attempt(rig, succeed, {"chain": [NEXT]}, task_publish_retry=False) == "SUCCESS"
+
+
+@pytest.mark.parametrize("acks_late", [True, pytest.param(False, marks=LONG)])
+def test_a_killed_task_stays_in_its_queue_until_its_failure_is_stored(rig: Rig, acks_late: bool) -> None:
+    result = rig.task("spin", "job", WAIT).apply_async(time_limit=1)
+    worker = rig.worker("--concurrency=1", task_acks_late=acks_late, result_backend=url_with(rig, EXPIRED))
+    assert (worker.wait(WAIT), rig.info().ready) == (1, 1)
+    worker = rig.worker("--concurrency=1")
+    with pytest.raises(TimeLimitExceeded):
+        result.get(WAIT)
+    worker.terminate()
+    assert (worker.wait(WAIT), rig.info().ready, rig.info().running) == (0, 0, 0)
 
 
 @pytest.mark.parametrize(
@@ -305,6 +355,7 @@ def test_a_worker_shows_its_token_nowhere(rig: Rig, capfd: pytest.CaptureFixture
 
 def test_statistics_hide_a_token_among_the_transport_options() -> None:
     options = {"token": "s3cr3t", "ssl": ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), "reservation": 9}
+    options |= {"errback": partial(print, "s3cr3t"), "token_file": Path("file")}
     consumer = SimpleNamespace(connection=Connection("fitzs://a", password="s3cr3t", transport_options=options))
     shown = MaskedStats(consumer).info(consumer)["broker"]
     assert "s3cr3t" not in json.dumps(shown) and shown["transport_options"]["reservation"] == 9

@@ -21,7 +21,8 @@ from celery_rig import WAIT, Rig, jwt, rig_on, token_broker
 from kombu import Connection, Exchange, Queue
 
 import fitzwire
-from fitzwire.celery import _live, _purge, _session
+from fitzwire._queue import receive
+from fitzwire.celery import _live, _purge, _session, _waiter
 from fitzwire.celery._bindings import topic_matches
 from fitzwire.celery._chords import Chord
 from fitzwire.celery._link import close_links
@@ -179,6 +180,52 @@ def test_queues_share_the_prefetch_count_and_none_starves(rig: Rig, connection: 
         left = 20 - served.count(queue) - (held.payload == queue)
         while left:
             left -= len(rig.fitz.queue.receive(rig.route(queue), count=left, wait=WAIT) or pytest.fail("hoarded"))
+
+
+@pytest.mark.parametrize(("prefetch", "size"), [(1, 10), (4, 10), (2, 70_000)])
+def test_twelve_backlogged_queues_download_each_message_about_once(
+    rig: Rig, connection: Any, monkeypatch: pytest.MonkeyPatch, prefetch: int, size: int
+) -> None:
+    queues, downloads, reserved = [f"q{number}" for number in range(12)], [], receive.Reserved
+    for queue in queues:
+        send(connection, queue, *[[queue, "x" * size]] * 4)
+    monkeypatch.setattr(receive, "Reserved", lambda *args: downloads.append(1) or reserved(*args))
+    monkeypatch.setattr("fitzwire.celery._intake.SURPLUS_SECONDS", 0)  # as if the tasks were slow
+    reader, served = Reader(connection, *map(Queue, ["empty", *queues]), prefetch_count=prefetch), []
+    for _ in range(48):
+        message = reader.next()
+        served.append(message.payload[0])
+        message.ack()
+    assert len(downloads) < 2 * 48
+    assert set(served[:36]) == set(queues), "a queue has starved"
+
+
+def test_a_paused_queue_leaves_its_turn_to_the_others(rig: Rig, connection: Any) -> None:
+    send(connection, "paused", 1, 2)
+    reader = Reader(connection, Queue("paused"), Queue("other"), prefetch_count=1)
+    first = reader.next()
+    rig.fitz.queue.configure(rig.route("paused"), paused=True)
+    send(connection, "other", 3, 4, 5)
+    for expected in 3, 4, 5:
+        first.ack()
+        first = reader.next()
+        assert first.payload == expected
+
+
+def test_consumers_of_a_transient_topic_queue_compete(rig: Rig, connection: Any) -> None:
+    queue = Queue("thumbs", exchange := Exchange("media", "topic"), "image.#", durable=False, auto_delete=True)
+    with rig.app.connection_for_read() as one, rig.app.connection_for_read() as other:
+        readers = [Reader(each, queue, prefetch_count=1) for each in (one, other)]
+        for number in range(2):
+            connection.Producer().publish(number, exchange=exchange, routing_key="image.resize")
+        assert sorted(reader.next().payload for reader in readers) == [0, 1]
+
+
+@pytest.mark.parametrize("exchange", ["celeryev", "own-events"])
+def test_a_monitors_queue_is_not_stored(rig: Rig, connection: Any, exchange: str) -> None:
+    rig.app.conf.event_exchange = exchange
+    Reader(connection, rig.app.events.Receiver(connection).queue)
+    assert list(rig.fitz.kv.scan(f"kv://{rig.realm}/state/bindings")) == []
 
 
 def test_a_due_eta_does_not_raise_the_prefetch_count(rig: Rig, connection: Any) -> None:
@@ -406,6 +453,33 @@ def test_a_waiter_sees_each_state_without_polling(rig: Rig) -> None:
     backend.store_result("7", None, "A")
     assert rig.app.AsyncResult("7").get(timeout=WAIT, interval=3600, on_message=advance) == 5
     assert seen == ["A", "B", "SUCCESS"]
+
+
+def test_a_waiter_sees_every_one_of_many_quick_states_once(rig: Rig) -> None:
+    backend, result, seen = rig.app.backend, rig.app.AsyncResult("7"), []
+
+    def store_more(meta: dict[str, Any]) -> None:
+        seen.append(meta["result"])
+        if meta["result"] == 2:
+            for step in range(3, 9):
+                backend.store_result("7", step, "PROGRESS")
+            backend.store_result("7", 9, "SUCCESS")
+
+    backend.store_result("7", KeyError(), "FAILURE")  # of an earlier run
+    for step in 0, 1:
+        backend.store_result("7", step, "PROGRESS")
+    with pytest.raises(ResultTimeout):
+        result.get(timeout=0, on_message=store_more)
+    backend.store_result("7", 2, "PROGRESS")
+    assert (result.get(timeout=WAIT, on_message=store_more), seen) == (9, list(range(10)))
+
+
+def test_a_waiter_for_a_large_group_sees_its_last_member_fail_first(rig: Rig) -> None:
+    members = [rig.app.AsyncResult(str(number)) for number in range(_waiter.WATCHES_MAX + 1)]
+    with pytest.raises(KeyError):
+        rig.app.GroupResult("g", members).get(
+            WAIT, interval=0.01, on_interval=lambda: rig.app.backend.mark_as_failure(members[-1].id, KeyError())
+        )
 
 
 def test_a_waiter_for_a_chain_outlasts_an_outage(rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:

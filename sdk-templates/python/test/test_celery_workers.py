@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -15,14 +17,13 @@ from contextlib import ExitStack
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
+from urllib.request import Request, urlopen
 
 import pytest
 from celery import chord, group
 from celery.exceptions import ChordError, SoftTimeLimitExceeded, TaskRevokedError
-from celery_rig import WAIT, Rig, kill, rig_on
+from celery_rig import WAIT, Nodes, Rig, kill, rig_on
 from kombu.exceptions import OperationalError
-
-import fitzwire.sync
 
 EXAMPLES = Path(__file__).resolve().parents[1] / "examples"
 POOLS = ["prefork", "threads", "gevent"]
@@ -86,6 +87,65 @@ def test_remote_control_and_events(shared: Rig) -> None:
         receiver = shared.app.events.Receiver(connection, handlers={"task-succeeded": events.append})
         receiver.on_consume_ready = lambda *_, **__: shared.task("add", 20, 22).delay()
         next(_ for _ in receiver.consume(timeout=WAIT) if any(event["result"] == "42" for event in events))
+
+
+def test_what_inspect_returns_is_plain_json(shared: Rig) -> None:
+    inspect = shared.app.control.inspect(timeout=WAIT, limit=1)
+    for command in "stats conf report active reserved scheduled revoked registered active_queues clock".split():
+        reply = getattr(inspect, command)()
+        assert reply and json.loads(json.dumps(reply, allow_nan=False)) == reply, command
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ["-m", "celery", "-A", "celery_shop", "worker", "--pool=eventlet"],
+        ["-c", "import eventlet; eventlet.monkey_patch(); import celery_shop; celery_shop.add.delay(1, 1)"],
+    ],
+    ids=["worker", "producer"],
+)
+def test_eventlet_is_rejected_by_name(broker: dict[str, str], arguments: list[str]) -> None:
+    environment = {**os.environ, "FITZ_URL": f"fitz://{broker['tcp']}/eventlet"}
+    done = subprocess.run(
+        [sys.executable, *arguments], cwd=EXAMPLES, env=environment, capture_output=True, timeout=WAIT
+    )
+    assert done.returncode == 1 and b"Fitz does not support eventlet" in done.stderr
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("pool", ["prefork", "gevent"])
+def test_a_cold_shutdown_neither_waits_for_its_task_nor_loses_it(broker: dict[str, str], pool: str) -> None:
+    with rig_on(f"fitz://{broker['tcp']}") as rig:
+        worker = rig.worker(f"--pool={pool}", *ONE_SLOT)
+        rig.task("hold", "job").delay()
+        assert rig.event() == "job"
+        worker.send_signal(signal.SIGQUIT)
+        worker.wait(WAIT)
+        info = rig.info()
+        assert info.ready + info.running + info.delayed == 1
+
+
+@pytest.mark.long
+def test_flower_shows_and_controls_workers_and_tasks(broker: dict[str, str]) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+
+    def api(path: str, body: object = None) -> Any:
+        data = None if body is None else json.dumps(body).encode()
+        with urlopen(Request(f"http://127.0.0.1:{port}/api/{path}", data), timeout=WAIT) as reply:
+            return json.load(reply)
+
+    with ExitStack() as cleanup:
+        rig = cleanup.enter_context(rig_on(f"fitz://{broker['tcp']}"))
+        rig.worker("--concurrency=1", "--task-events")
+        flags = ["--address=127.0.0.1", f"--port={port}", "--inspect_timeout=3000"]
+        flower = rig.start("flower", *flags, FLOWER_UNAUTHENTICATED_API="true", stderr=subprocess.PIPE)
+        assert any(b"Connected to fitz://" in line for line in flower.stderr or ())
+        [(name, worker)] = api("workers?refresh=1").items()
+        assert worker["stats"]["broker"]["transport"] == "fitz" and "add" in worker["registered"]
+        assert api("task/apply/add", {"args": [20, 22]})["result"] == 42
+        assert "Growing" in api(f"worker/pool/grow/{name}", {})["message"]  # its reply follows the task's events
+        assert [task["result"] for task in api("tasks").values()] == ["42"]
 
 
 def test_a_revoked_delayed_task_stays_revoked_for_a_later_worker(broker: dict[str, str], monkeypatch: Any) -> None:
@@ -172,40 +232,6 @@ def test_a_new_worker_learns_of_revoked_tasks_from_its_neighbour(broker: dict[st
         assert list(rig.app.control.inspect(timeout=WAIT, limit=2).revoked().values()) == [["7"], ["7"]]
 
 
-class Nodes:
-    """A single broker or a cluster, with data directories and fixed ports."""
-
-    def __init__(self, cleanup: ExitStack, binary: Path, folder: Path, count: int) -> None:
-        with ExitStack() as held:
-            ports = [
-                held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(2 * count)
-            ]
-        self.urls = [f"fitz://127.0.0.1:{port}" for port in ports[:count]]
-        members = ",".join(f"n{index}=127.0.0.1:{port}" for index, port in enumerate(ports[count:]))
-        self._commands = [
-            [binary, f"--tcp=127.0.0.1:{port}", "--http=off", "--admin=off", f"--data-dir={folder / str(index)}"]
-            + ([f"--cluster-nodes={members}", f"--node=n{index}"] if count > 1 else [])
-            for index, port in enumerate(ports[:count])
-        ]
-        if count > 1:
-            subprocess.run([binary, "cluster", "init", folder / "0"], check=True)
-        self._processes = [subprocess.Popen(command) for command in self._commands]
-        cleanup.callback(lambda: [self.kill(index) for index in range(count)])
-        self._await_service()
-
-    def _await_service(self) -> None:
-        for url in self.urls:
-            fitzwire.sync.connect(url, wait_for_broker=True).close()
-
-    def kill(self, index: int) -> None:
-        self._processes[index].kill()
-        self._processes[index].wait()
-
-    def start(self, index: int) -> None:
-        self._processes[index] = subprocess.Popen(self._commands[index])
-        self._await_service()
-
-
 @pytest.mark.long
 @pytest.mark.parametrize(("count", "pool"), [(1, "prefork"), (1, "threads"), (1, "gevent"), (3, "prefork")])
 def test_killed_brokers_lose_nothing(binary: Path, tmp_path: Path, count: int, pool: str) -> None:
@@ -271,6 +297,30 @@ def test_tasks_that_end_during_a_long_outage_keep_their_results_and_successors(
         assert ["a task waits" in next(reports) for _ in pipes] == [True] * 3
         nodes.start(0)
         assert [result.get(WAIT) for result in results] == [1, 2, 1]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("outage", ["kill", "freeze"])
+@pytest.mark.parametrize("limits", [["--time-limit=8"], ["--soft-time-limit=6", "--time-limit=60"]], ids=" ".join)
+def test_a_chain_continues_after_an_outage_that_outlasts_its_time_limit(
+    binary: Path, tmp_path: Path, outage: str, limits: list[str]
+) -> None:
+    pipe, log = tmp_path / "pipe", tmp_path / "log"
+    for fifo in pipe, log:
+        os.mkfifo(fifo)
+    with ExitStack() as cleanup:
+        nodes = Nodes(cleanup, binary, tmp_path, 1)
+        rig = cleanup.enter_context(rig_on(nodes.urls[0]))
+        lines = cleanup.enter_context(open(os.open(log, os.O_RDWR)))  # this does not wait for a writer
+        rig.worker("--concurrency=1", "--without-heartbeat", f"--logfile={log}", *limits)
+        chain = (rig.task("outlast", str(pipe)) | rig.task("add", 1)).delay()
+        with pipe.open("w"):
+            pipe.unlink()
+            getattr(nodes, outage)(0)
+        assert "was not stored" in next(line for line in lines if "ERROR" in line)
+        nodes.kill(0)
+        nodes.start(0)
+        assert chain.get(2 * WAIT) == 2
 
 
 def test_a_consumer_does_not_get_its_message_again_after_a_restart(binary: Path, tmp_path: Path) -> None:

@@ -8,9 +8,9 @@ run bypasses Celery's error handling, and returns `Unfinished` to the worker's m
 
 from __future__ import annotations
 
+import inspect
 import time
-import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass
 from math import inf
@@ -18,18 +18,27 @@ from typing import Any, Final, NoReturn
 
 from ._worker import is_failing
 
-OUTCOME_FUNCTIONS: Final = frozenset(
+TRACER: Final = ("celery.app.trace", "trace_task")
+DISPATCH: Final = ("celery.app.trace", "_dispatch_callbacks_and_chain")
+
+SENDING_MODULES: Final = ("celery.canvas", f"{__package__}._callers")
+
+ENDING_FUNCTIONS: Final = frozenset(
     [
+        DISPATCH,
         ("celery.app.task", "replace"),
         ("celery.app.task", "retry"),
         ("celery.app.builtins", "unlock_chord"),
-        ("celery.app.trace", "_dispatch_callbacks_and_chain"),
         ("celery.backends.base", "mark_as_done"),
         ("celery.backends.base", "mark_as_failure"),
-        ("celery.backends.base", "store_result"),
+        ("celery.backends.base", "mark_as_retry"),
+        ("celery.backends.base", "mark_as_revoked"),
     ]
 )
-"""Where Celery stores a task's state, or sends its successor."""
+"""Where Celery stores the result of a task whose work is over, or sends its successor."""
+
+OUTCOME_FUNCTIONS: Final = ENDING_FUNCTIONS | {("celery.backends.base", "store_result")}
+"""Adds the states of a task that is still at work."""
 
 LIMIT_MARGIN: Final = 1
 """How many seconds before its hard time limit a task stops waiting for the broker. At most a quarter of the limit."""
@@ -57,6 +66,10 @@ class Attempt:
     obstacle: Exception | None = None
     """The error because of which the current call waits."""
     unfinished: Unfinished | None = None
+
+    def cutoff(self, now: float) -> float:
+        """Returns when a request that is sent now is abandoned, so that no silent broker gets the task killed."""
+        return max(self.deadline, now + LIMIT_MARGIN / 2)
 
     def abandon(self, cause: Exception, permanent: bool) -> NoReturn:
         self.unfinished = Unfinished(str(cause), permanent)
@@ -87,5 +100,19 @@ def is_storing_outcome() -> bool:
 
     Only the stack tells: Celery sends a chain's next step through the same calls as any other task.
     """
-    frames = (frame for frame, _ in traceback.walk_stack(None))
-    return any((frame.f_globals.get("__name__"), frame.f_code.co_name) in OUTCOME_FUNCTIONS for frame in frames)
+    return not OUTCOME_FUNCTIONS.isdisjoint(active_functions())
+
+
+def is_ending() -> bool:
+    """Whether the current call is for the outcome of a task whose work is over."""
+    return not ENDING_FUNCTIONS.isdisjoint(active_functions())
+
+
+def active_functions() -> Iterator[tuple[str, str]]:
+    """Yields the module and name of each function on the stack."""
+    frame, callee = inspect.currentframe(), ("", "")
+    while frame is not None:
+        function = frame.f_globals.get("__name__", ""), frame.f_code.co_name
+        # Before Celery 5.7, the tracer itself applies the signatures of a task's successors.
+        yield DISPATCH if function == TRACER and callee[0] in SENDING_MODULES else function
+        frame, callee = frame.f_back, function

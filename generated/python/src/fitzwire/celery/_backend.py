@@ -9,7 +9,7 @@ import logging
 import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import closing
-from itertools import islice
+from functools import partial
 from math import inf
 from typing import Any, Final, TypeVar
 
@@ -19,13 +19,15 @@ from celery.canvas import maybe_signature
 from celery.exceptions import BackendStoreError, ChordError, TimeoutError
 from celery.result import GroupResult, ResultSet, allow_join_result
 from kombu.utils.encoding import bytes_to_str, ensure_bytes
+from kombu.utils.functional import LRUCache
 
 import fitzwire
 
 from ._chords import Chord
+from ._limits import deadline_after
 from ._link import is_transient, link_to
 from ._settings import masked, read_settings
-from ._waiting import Watches
+from ._waiter import EARLIER_SECONDS, Waiter, earlier_key
 from ._worker import is_in_task
 
 T = TypeVar("T")
@@ -36,10 +38,8 @@ LOG: Final = logging.getLogger("fitzwire.celery")
 WORKER_PATIENCE: Final = 300
 """The least time, in seconds, for which a state waits for the broker. One that a task stores waits without a limit."""
 
-WATCHES_MAX: Final = 128
-"""How many results of a group are watched at a time. The others take their place as they finish."""
-
-READ_BATCH: Final = 1024
+REPORTED_MAX: Final = 10_000
+"""For how many tasks a backend remembers the last state that it has passed to an `on_message` callback."""
 
 CHORD_SECONDS_MIN: Final = 30 * 86_400
 """A running chord's keys are not renewed, so they live at least this long. They are deleted when it ends."""
@@ -62,7 +62,8 @@ class Backend(KeyValueStoreBackend):
         super().__init__(*args, url=url, **{**options, "expires_type": float})
         self._settings = read_settings(url or "fitz://", self.app.conf.result_backend_transport_options or {})
         self._route = self._settings.route("kv", "state", "results")
-        self._failure_expires = self.prepare_expires(self.app.conf.result_failure_expires, float)
+        self._failure_expires = self.prepare_expires(self.app.conf.get("result_failure_expires"), float)
+        self._reported = LRUCache(REPORTED_MAX)
 
     def _add_global_keyprefix(self) -> None:
         """Does nothing, because the prefix is part of the realm."""
@@ -117,23 +118,28 @@ class Backend(KeyValueStoreBackend):
         key, value = self.get_key_for_task(task_id), self.encode(meta)
         ttl = self._failure_expires if state == states.FAILURE else self.expires
 
-        async def replace(client: fitzwire.Client, version: int) -> fitzwire.KvEntry | None:
-            """Returns the entry that is in the way, if there is one."""
+        async def replace(client: fitzwire.Client, old: fitzwire.KvEntry | None, keep: bool) -> fitzwire.KvEntry | None:
+            """Returns the entry that is in the way, if there is one. With keep, waiters still get the old state."""
             while True:
                 try:
-                    await client.kv.set(self._route, key, value, ttl=ttl, if_version=version)
+                    if old is None:
+                        await client.kv.set(self._route, key, value, ttl=ttl, if_version=0)
+                    else:
+                        commit = fitzwire.Commit().put(self._route, key, value, ttl=ttl, if_version=old.version)
+                        if keep:
+                            commit.put(self._route, earlier_key(key, old.version), old.value, ttl=EARLIER_SECONDS)
+                        await client.commit(commit)
                     return None
                 except fitzwire.KvVersionConflict:
-                    if (entry := await client.kv.get_entry(self._route, key)) is not None:
-                        return entry
-                    version = 0
+                    if (old := await client.kv.get_entry(self._route, key)) is not None:
+                        return old
 
-        version = 0
+        entry, keep = None, False
         try:
-            while entry := self._record(lambda client, version=version: replace(client, version)):
-                if self.decode(entry.value)["status"] == states.SUCCESS:
+            while entry := self._record(partial(replace, old=entry, keep=keep)):
+                if (status := self.decode(entry.value)["status"]) == states.SUCCESS:
                     break
-                version = entry.version
+                keep = status not in states.READY_STATES  # a replaced failure must not end a later wait
         except fitzwire.ConfigError as error:  # it is too large
             raise BackendStoreError(str(error), state=state, task_id=task_id) from error
         return result
@@ -182,74 +188,28 @@ class Backend(KeyValueStoreBackend):
     ) -> Iterator[tuple[str, Meta]]:
         """Yields results as they become ready. The interval only paces on_interval."""
         pending = {self.get_key_for_task(task_id): task_id for task_id in task_ids}
-        deadline = inf if timeout is None else time.monotonic() + timeout
-        with closing(self._values(pending, deadline, interval or 0.5, on_interval, max_iterations == 1)) as values:
+        if max_iterations == 1:
+            stored = zip(list(pending), self.mget(list(pending)), strict=True)
+            values = ((key, value) for key, value in stored if value is not None)
+        else:
+            link, reported = link_to(self._settings.endpoint), None if on_message is None else self._reported
+            waiter = Waiter(link, self._route, pending, deadline_after(timeout), reported)
+            values = waiter.follow(interval or 0.5, on_interval)
+        with closing(values):
             for key, value in values:
                 meta = self.decode_result(value)
                 if on_message is not None:
                     on_message(meta)
                 if meta["status"] in READY_STATES:
                     yield pending.pop(key), meta
-
-    def _values(
-        self,
-        pending: dict[bytes, str],
-        deadline: float,
-        interval: float,
-        on_interval: Callable[[], object] | None,
-        once: bool,
-    ) -> Any:
-        """Yields each new value of the pending keys, until the caller has removed them all."""
-        link = link_to(self._settings.endpoint)
-        seen: dict[bytes, int] = {}
-
-        def unseen(values: Iterable[tuple[bytes, bytes | None]]) -> Iterator[tuple[bytes, bytes]]:
-            for key, value in values:
-                if value is not None and key in pending and seen.get(key) != hash(value):
-                    seen[key] = hash(value)
-                    yield key, value
-
-        def read(keys: list[bytes]) -> Iterator[tuple[bytes, bytes]]:
-            for start in range(0, len(keys), READ_BATCH):
-                batch = keys[start : start + READ_BATCH]
-                yield from unseen(zip(batch, self.mget(batch) if once else self._peek(batch), strict=True))
-
-        yield from read(list(pending))
-        if once or not pending:
-            return
-        watches, watched = Watches(link, self._route, inf), set(islice(pending, WATCHES_MAX))
-        next_call = time.monotonic() + interval
-        try:
-            while pending:
-                if (now := time.monotonic()) >= deadline:
-                    raise TimeoutError("The operation timed out.")
-                if now >= next_call:
-                    next_call = now + interval
-                    if on_interval is not None:
-                        call_despite_outage(on_interval)
-                yield from unseen(link.runner.run(watches.next(set(watched), min(deadline, next_call) - now)).items())
-                watched = {key for key in watched if key in pending}
-                if len(watched) <= WATCHES_MAX // 2 and len(pending) > len(watched):
-                    yield from read(list(islice(pending, READ_BATCH)))  # cheaper than watching those that have finished
-                    watched = set(islice(pending, WATCHES_MAX))
-        finally:
-            link.runner.post(watches.close)
-
-    def _peek(self, keys: list[bytes]) -> list[bytes | None]:
-        """Is `mget` for a waiter, which outlasts an outage until its own timeout."""
-        link = link_to(self._settings.endpoint)
-        try:
-            entries = link.runner.run(link.persist(lambda client: client.kv.get_many(self._route, keys), patience=0))
-        except fitzwire.FitzError as error:
-            if not is_transient(error) or not link.was_reached:
-                raise
-            return [None] * len(keys)  # the watches read them when the broker is back
-        return [None if entry is None else entry.value for entry in entries]
+        if pending and max_iterations != 1:
+            raise TimeoutError("The operation timed out.")
 
     # Chords.
 
     def _chord(self, group_id: str) -> Chord:
-        ttl = max(int(self.chord_expires), CHORD_SECONDS_MIN) if self.chord_expires else None
+        expires = getattr(self, "chord_expires", self.expires)  # Celery has it from 5.7 on
+        ttl = max(int(expires), CHORD_SECONDS_MIN) if expires else None
         return Chord(self._settings.route("kv", "state", "chords"), str(group_id), ttl)
 
     def apply_chord(self, header_result_args: Any, body: Any, **_: Any) -> None:
@@ -297,15 +257,6 @@ class Backend(KeyValueStoreBackend):
             if state in states.PROPAGATE_STATES:
                 raise ChordError(f"Dependency {task_id} raised {values[-1]!r}") from values[-1]
         return values
-
-
-def call_despite_outage(on_interval: Callable[[], object]) -> None:
-    """Lets a waiter for a chain continue if Celery cannot read the states of the earlier tasks."""
-    try:
-        on_interval()
-    except fitzwire.FitzError as error:
-        if not is_transient(error):
-            raise
 
 
 def as_chord_error(error: Exception) -> ChordError:

@@ -10,7 +10,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -20,14 +19,12 @@ from . import _revocations
 from ._inbox import Delivery, Inbox, Verdict
 from ._link import Link
 from ._settings import Settings
+from ._sources import Source, Sources
 
 LOG: Final = logging.getLogger("fitzwire.celery")
 
 READ_AHEAD: Final = 16
 """How many messages wait for `drain_events` on a channel without a prefetch count."""
-
-SLOTS_MAX: Final = 65_536
-"""The broker's limit of reservations for one session."""
 
 SURPLUS_SECONDS: Final = 0.05
 """How long a message that exceeds the prefetch count may wait for an acknowledgement before it is released."""
@@ -37,21 +34,11 @@ CLOSE_SECONDS: Final = 10
 REASONS: Final = {"reject": "rejected by its Celery consumer", "malformed": "not a message of fitzwire.celery"}
 
 
-@dataclass(eq=False, slots=True)
-class Source:
-    """The consumer of one queue."""
-
-    tag: str
-    consumer: fitzwire.QueueConsumer | None = None
-    handlers: int = 0
-    slots: int = 1
-
-
 class Intake:
     """Shares one prefetch count among the consumers of several queues.
 
-    Every queue has a request waiting in the broker while there is room for a message. Together they can bring too many.
-    Such a surplus is admitted in order of arrival, or released after a moment.
+    Every empty queue has a request waiting in the broker while there is room for a message. Together they can bring too
+    many. Such a surplus is admitted in order of arrival, or released after a moment.
     """
 
     def __init__(self, link: Link, settings: Settings, inbox: Inbox) -> None:
@@ -59,7 +46,7 @@ class Intake:
         self._settings = settings
         self._inbox = inbox
         self._prefetch = 0
-        self._sources: dict[str, Source] = {}  # the least recently served first
+        self._sources = Sources(link, on_idle=self._balance)
         self._counted: set[Delivery] = set()  # against the prefetch count
         self._surplus: dict[Delivery, float] = {}  # with the time of arrival
         self._unsettled: dict[object, Delivery] = {}  # by the message's identity
@@ -68,14 +55,14 @@ class Intake:
         link.closers.add(self.close)
 
     async def consume(self, tag: str, queue: str) -> None:
-        source, route = Source(tag), self._settings.route("queue", "queues", queue)
+        source = Source(tag, self._settings.route("queue", "queues", queue))
 
         async def start(client: fitzwire.Client) -> fitzwire.QueueConsumer:
             handler = partial(self._handle, source)
-            return await client.queue.consume(route, handler, reservation=self._settings.reservation)
+            return await client.queue.consume(source.route, handler, reservation=self._settings.reservation)
 
         source.consumer = await self._link.persist(start, self._settings.outage_timeout)
-        self._sources[tag] = source
+        self._sources.by_tag[tag] = source
         self._link.runner.spawn(self._report_failure(source.consumer))
         self._balance()
 
@@ -88,7 +75,7 @@ class Intake:
 
     async def cancel(self, tag: str) -> None:
         """Takes no more messages for a consumer. Those that it has received stay reserved."""
-        if (source := self._sources.pop(tag, None)) is not None and source.consumer is not None:
+        if (source := self._sources.by_tag.pop(tag, None)) is not None and source.consumer is not None:
             source.consumer.resize(0)
             task = self._link.runner.spawn(drain(source.consumer))
             self._draining.add(task)
@@ -127,7 +114,7 @@ class Intake:
     async def close(self) -> None:
         """Releases the unacknowledged messages, and waits until the broker has confirmed every verdict."""
         self._link.closers.discard(self.close)
-        for tag in list(self._sources):
+        for tag in list(self._sources.by_tag):
             await self.cancel(tag)
         await asyncio.sleep(0)  # handlers that are about to start
         for delivery in list(self._unsettled.values()):
@@ -139,30 +126,31 @@ class Intake:
 
     async def _handle(self, source: Source, message: fitzwire.QueueMessage) -> None:
         identity = (message.route, message.id, message.sent_at)
-        source.handlers += 1
-        try:
-            if (delivery := self._unsettled.get(identity)) is not None and not delivery.verdict.done():
-                # Its reservation was lost in an outage, but Celery still has the task and must not get it twice.
-                self._balance()
-                return await self._await_verdict(message, delivery)
-            delivery = Delivery(source.tag, message.body, is_redelivered(message))
-            self._unsettled[identity] = delivery
-            try:
-                delivery.revoked_task = await self._revoked_task(message)
-                self._surplus[delivery] = asyncio.get_running_loop().time()
-                self._balance()
-                await self._await_verdict(message, delivery)
-            finally:
-                if self._unsettled.get(identity) is delivery:
-                    del self._unsettled[identity]
-                self._surplus.pop(delivery, None)
-                self._counted.discard(delivery)
-                delivery.settled.set()
-        finally:
-            source.handlers -= 1
+        source.count_arrival()
+        if (task := asyncio.current_task()) is not None:
+            task.add_done_callback(lambda _: self._free_slot(source))
+        if (delivery := self._unsettled.get(identity)) is not None and not delivery.verdict.done():
+            # Its reservation was lost in an outage, but Celery still has the task and must not get it twice.
             self._balance()
-            if self._room() <= 0:  # or the free slot would fetch a surplus, again and again
-                resize(source, min(source.slots, source.handlers))
+            return await self._await_verdict(message, delivery)
+        delivery = Delivery(source.tag, message.body, is_redelivered(message))
+        self._unsettled[identity] = delivery
+        try:
+            delivery.revoked_task = await self._revoked_task(message)
+            self._surplus[delivery] = asyncio.get_running_loop().time()
+            self._balance()
+            await self._await_verdict(message, delivery)
+        finally:
+            if self._unsettled.get(identity) is delivery:
+                del self._unsettled[identity]
+            self._surplus.pop(delivery, None)
+            self._counted.discard(delivery)
+            delivery.settled.set()
+
+    def _free_slot(self, source: Source) -> None:
+        """Runs right after the consumer has freed a handler's slot, and before it asks for another message."""
+        source.handlers -= 1
+        self._balance()
 
     async def _revoked_task(self, message: fitzwire.QueueMessage) -> str | None:
         if (task_id := message.headers.get(_revocations.HEADER)) is None:
@@ -198,10 +186,6 @@ class Intake:
     def _room(self) -> int:
         return (self._prefetch or READ_AHEAD) - len(self._counted)
 
-    def _slots_for(self, source: Source) -> int:
-        """Returns a consumer's handlers plus its share of the room, which is rounded up."""
-        return min(source.handlers - (-max(self._room(), 0) // len(self._sources)), SLOTS_MAX)
-
     def _balance(self) -> None:
         """Admits waiting messages, and gives the remaining room to the consumers.
 
@@ -213,32 +197,19 @@ class Intake:
             del self._surplus[delivery]
             self._counted.add(delivery)
             self._inbox.put(delivery)
-            if (served := self._sources.pop(delivery.consumer_tag, None)) is not None:
-                self._sources[served.tag] = served
-        excess = bool(self._surplus)
-        for source in self._sources.values():
-            if (slots := self._slots_for(source)) > source.slots:
-                resize(source, slots)
-            excess = excess or slots < source.slots
+        excess = self._sources.share(self._room()) or bool(self._surplus)
         if excess and self._trim_timer is None:
             self._trim_timer = asyncio.get_running_loop().call_later(SURPLUS_SECONDS, self._trim)
 
     def _trim(self) -> None:
         """Leaves to other workers what this one has no room for."""
         self._trim_timer, now = None, asyncio.get_running_loop().time()
-        for source in self._sources.values():
-            resize(source, self._slots_for(source))
+        self._sources.trim(self._room())
         for delivery, arrival in list(self._surplus.items()):
             if now - arrival >= SURPLUS_SECONDS:
                 del self._surplus[delivery]
                 delivery.decide("release")
         self._balance()
-
-
-def resize(source: Source, slots: int) -> None:
-    if source.consumer is not None and slots != source.slots:
-        source.slots = slots
-        source.consumer.resize(slots)
 
 
 def is_redelivered(message: fitzwire.QueueMessage) -> bool:

@@ -20,7 +20,8 @@ from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMis
 import fitzwire
 
 from .._gen.session import Capability
-from ._attempt import ATTEMPT, Attempt, is_storing_outcome
+from ._attempt import ATTEMPT, Attempt, is_ending, is_storing_outcome
+from ._limits import LIMIT, Limit, Overdue
 from ._runner import RUNNING, Runner, current_runner
 from ._settings import Endpoint
 from ._worker import is_in_task, is_own_broker
@@ -61,6 +62,10 @@ def may_succeed_later(error: fitzwire.FitzError) -> bool:
     return is_transient(error) or error.outcome == "unknown"
 
 
+def is_caused_by_message(error: fitzwire.FitzError) -> bool:
+    return error.code in MESSAGE_ERRORS or error.code.endswith(".bad_request")
+
+
 def is_token_rejected(error: BaseException | None) -> TypeGuard[fitzwire.AuthError]:
     return isinstance(error, fitzwire.AuthError) and not is_transient(error)
 
@@ -85,6 +90,7 @@ class Link:
         self._client: fitzwire.Client | None = None
         self._connecting = asyncio.Lock()
         self._down_since: float | None = None
+        self._impatient: set[asyncio.Timeout] = set()  # of the requests that must not wait for a new session
 
     @property
     def was_reached(self) -> bool:
@@ -105,6 +111,9 @@ class Link:
     async def _follow_status(self, client: fitzwire.Client) -> None:
         async for status in client.status_changes():
             self._down_since = None if status.state == "ready" else self._down_since or time.monotonic()
+            while self._impatient and client.status.state != "ready":
+                if not (timeout := self._impatient.pop()).expired():
+                    timeout.reschedule(0)
 
     async def persist(self, operation: Callable[[fitzwire.Client], Awaitable[T]], patience: float) -> T:
         """Repeats an idempotent operation after transient errors, until the outage has lasted for patience seconds.
@@ -113,16 +122,20 @@ class Link:
         was never reached gets one attempt, so that a wrong address shows at once.
 
         A task waits until the broker is reachable or its hard time limit is near, because it would have to run again.
+        The caller's own limit overrides all of that.
         """
-        began, pause = time.monotonic(), FIRST_PAUSE
+        limit = LIMIT.get() or Limit(final=False)
+        began, pause = limit.began, FIRST_PAUSE
+        patience = patience if limit.patience is None else limit.patience
         warn_at = began + QUIET_SECONDS if FOR_TASK.get() else inf
         attempt, rejected_at = ATTEMPT.get() if FOR_TASK.get() else None, inf
         while True:
             try:
-                client = await self.client()
-                if client.status.state != "ready":  # the client would wait for its own request timeout
-                    raise no_session(client.status) from client.status.reason
-                return await operation(client)
+                now = time.monotonic()
+                cutoff = min(limit.cutoff(now), inf if attempt is None else attempt.cutoff(now))
+                if cutoff == inf and patience > 0:
+                    return await self._try(operation)
+                return await self._try_within(operation, cutoff - now, impatient=patience == 0)
             except fitzwire.FitzError as error:
                 now, cause = time.monotonic(), error if is_token_rejected(error) else error.__cause__
                 if attempt is not None and is_token_rejected(cause):
@@ -131,10 +144,16 @@ class Link:
                         raise copy(cause) from None  # the client's status keeps the original
                 elif not (is_transient(error) if attempt is None else may_succeed_later(error)):
                     raise
-                elif FOR_TASK.get() and is_outage(error):
+                elif FOR_TASK.get() and is_outage(error) and patience > 0:
                     began = now
-                elif now >= min(began, self._down_since or began) + patience or not self.was_reached:
+                elif now >= min(began, self._down_since or began) + patience:
+                    if limit.final or now >= limit.deadline:
+                        raise Overdue(error) from error
                     raise
+                elif not self.was_reached and now < limit.deadline:
+                    raise
+                if now >= limit.deadline:
+                    raise Overdue(error) from error
                 if attempt is not None:
                     attempt.obstacle = error
                     if now + pause >= attempt.deadline:
@@ -142,8 +161,33 @@ class Link:
                 if now >= warn_at:
                     LOG.warning("a task waits for the broker: %s", error)
                     warn_at = inf
-            await asyncio.sleep(pause)
+            await asyncio.sleep(min(pause, limit.deadline - now))
             pause = min(2 * pause, LONGEST_PAUSE)
+
+    async def _try(self, operation: Callable[[fitzwire.Client], Awaitable[T]]) -> T:
+        client = await self.client()
+        if client.status.state != "ready":  # the client would wait for its own request timeout
+            raise no_session(client.status) from client.status.reason
+        return await operation(client)
+
+    async def _try_within(
+        self, operation: Callable[[fitzwire.Client], Awaitable[T]], seconds: float, impatient: bool
+    ) -> T:
+        """An impatient try also ends with the session, whereas the client would resend its request in the next."""
+        timeout = asyncio.timeout(None if seconds == inf else seconds)
+        try:
+            async with timeout:
+                if impatient:
+                    self._impatient.add(timeout)
+                return await self._try(operation)
+        except TimeoutError:
+            if not timeout.expired():
+                raise
+            if self._client is not None and (status := self._client.status).state != "ready":
+                raise no_session(status) from status.reason
+            raise no_reply() from None
+        finally:
+            self._impatient.discard(timeout)
 
     def _token_patience(self, attempt: Attempt, rejection: fitzwire.AuthError) -> float:
         """Returns how long a task waits for the broker to accept its token again."""
@@ -184,10 +228,15 @@ def abandon_unless_own_failure(attempt: Attempt, link: Link, error: Exception) -
     if not is_storing_outcome():
         return
     if isinstance(error, fitzwire.FitzError):
-        if error.code not in MESSAGE_ERRORS and not error.code.endswith(".bad_request"):
+        if not is_caused_by_message(error):
             attempt.abandon(error, permanent=not may_succeed_later(error))
-    elif attempt.obstacle is not None:  # the soft time limit has interrupted a wait for the broker
-        attempt.abandon(attempt.obstacle, permanent=False)
+    elif attempt.obstacle is not None or is_ending():  # the soft time limit has interrupted a wait for the broker
+        attempt.abandon(attempt.obstacle or no_reply(), permanent=False)
+
+
+def no_reply() -> fitzwire.FitzError:
+    text = "the broker has not replied in time"
+    return fitzwire.TimeoutError(code="request.timeout", retry="backoff", outcome="unknown", text=text)
 
 
 def no_session(status: fitzwire.ConnStatus) -> fitzwire.FitzError:

@@ -11,6 +11,7 @@ from celery.app.backends import BACKEND_ALIASES
 from celery.signals import worker_init
 from kombu.transport import TRANSPORT_ALIASES
 
+from ._callers import pass_on_limits
 from ._masking import MaskedStats, mask_settings
 from ._settings import SCHEMES
 
@@ -20,6 +21,7 @@ def register() -> None:
         TRANSPORT_ALIASES[scheme] = f"{__package__}._transport:Transport"
         BACKEND_ALIASES[scheme] = f"{__package__}._backend:Backend"
     mask_settings()
+    pass_on_limits()
     worker_init.connect(enable_gossip)
     worker_init.connect(add_steps)
 

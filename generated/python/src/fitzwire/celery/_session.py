@@ -20,6 +20,7 @@ from ._link import link_to
 from ._live import LiveQueue, broadcast, is_mailbox
 from ._purge import Purge
 from ._settings import Settings
+from ._worker import is_event_exchange
 
 LOG: Final = logging.getLogger("fitzwire.celery")
 
@@ -38,13 +39,19 @@ class Declaration:
     """In seconds."""
 
     def is_live(self, binding: Binding) -> bool:
-        """Whether the queue has one consumer and no use without it. A task queue that workers share must be stored."""
-        copied = binding.type == "fanout" or is_mailbox(binding.exchange)
-        return (self.exclusive or self.auto_delete) and (copied or (binding.type == "topic" and not self.durable))
+        """Whether each consumer gets its own copy of a message, and the queue has no use without a consumer.
 
-    @property
-    def binding_lifetime(self) -> float | None:
-        temporary = self.exclusive or self.expires is not None
+        Any other queue is stored, whatever its lifetime, because workers may share it.
+        """
+        if binding.type == "fanout" or is_mailbox(binding.exchange):
+            return self.exclusive or self.auto_delete
+        private = self.exclusive or (self.auto_delete and is_event_exchange(binding.exchange))
+        return private and binding.type == "topic" and not self.durable
+
+    def lifetime_of(self, binding: Binding) -> float | None:
+        """Returns for how long a stored queue's binding outlasts its last renewal, or None if it stays."""
+        transient = self.auto_delete and not self.durable and binding.type == "topic"
+        temporary = self.exclusive or transient or self.expires is not None
         return max(self.expires or 0, BINDING_SECONDS_MIN) if temporary else None
 
 
@@ -76,7 +83,7 @@ class Session:
 
     async def bind(self, binding: Binding) -> None:
         """Binds a stored queue. A temporary one's binding lapses after the last connection that declared it."""
-        lifetime = self.declared.get(binding.queue, Declaration()).binding_lifetime
+        lifetime = self.declared.get(binding.queue, Declaration()).lifetime_of(binding)
         if self._bound.get(binding) is None:
             await self._store_binding(binding, lifetime)
             self._bound[binding] = None if lifetime is None else self.link.runner.spawn(self._renew(binding, lifetime))
@@ -113,7 +120,8 @@ class Session:
         table, version = await self.link.persist(read, self.settings.outage_timeout)
         if version == 0 and (own := [one for one in self._bound if one.exchange == exchange]):
             for binding in own:  # the broker has lost its data, and kombu does not declare twice
-                await self._store_binding(binding, self.declared.get(binding.queue, Declaration()).binding_lifetime)
+                lifetime = self.declared.get(binding.queue, Declaration()).lifetime_of(binding)
+                await self._store_binding(binding, lifetime)
             return own
         return list(table)
 

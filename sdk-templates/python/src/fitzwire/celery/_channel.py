@@ -23,7 +23,7 @@ from ._bindings import Binding
 from ._envelope import ORIGIN, instant, pack, unpack
 from ._inbox import Delivery, Verdict
 from ._intake import CLOSE_SECONDS, Intake
-from ._link import is_token_rejected
+from ._limits import Limit, limited
 from ._revocations import revoked_by
 from ._session import Declaration, Session
 from ._settings import invalid
@@ -93,6 +93,7 @@ class Channel(virtual.Channel):
 
     def queue_declare(self, queue: str | None = None, passive: bool = False, **options: Any) -> Any:
         name = queue or f"amq.gen-{uuid4()}"
+        size = self._size(name)  # first, so that closing has nothing to delete if the broker is unreachable
         if not passive:
             expires = (options.get("arguments") or {}).get("x-expires")
             self.session.declared[name] = Declaration(
@@ -101,7 +102,7 @@ class Channel(virtual.Channel):
                 auto_delete=bool(options.get("auto_delete")),
                 expires=None if expires is None else expires / 1000,
             )
-        return queue_declare_ok_t(name, self._size(name), 0)
+        return queue_declare_ok_t(name, size, 0)
 
     def _binding(self, queue: str, exchange: str | None, routing_key: str | None) -> Binding:
         exchange = exchange or "amq.direct"
@@ -140,12 +141,12 @@ class Channel(virtual.Channel):
         if not exchange:
             return self._run(session.send(routing_key, envelope))
         type = self.state.exchanges.get(exchange, {}).get("type")
-        try:
-            self._run(session.publish(exchange, type, routing_key or "", envelope, revoked))
-        except fitzwire.ConnectionLost as error:
-            # Celery would retry a heartbeat for ever, and the worker could neither hear from its pool nor exit.
-            if routing_key != "worker.heartbeat" or not is_token_rejected(error.__cause__):
-                raise
+        publish = session.publish(exchange, type, routing_key or "", envelope, revoked)
+        if routing_key != "worker.heartbeat":
+            return self._run(publish)
+        # Celery would retry it for ever, and meanwhile the worker could neither enforce time limits nor exit.
+        with limited(Limit(patience=0, final=False)), suppress(fitzwire.ConnectionLost):
+            self._run(publish)
 
     # Consuming.
 

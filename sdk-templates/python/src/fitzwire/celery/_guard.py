@@ -6,6 +6,8 @@ from __future__ import annotations
 import logging
 import threading
 import time
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
 from functools import partial
 from typing import Any, Final
 from uuid import uuid4
@@ -15,8 +17,14 @@ from celery.contrib.migrate import republish
 from celery.worker.request import Request
 from celery.worker.state import task_ready
 
+import fitzwire
+
 from ._attempt import Unfinished, run_attempt
 from ._envelope import KEY, ORIGIN
+from ._link import is_caused_by_message, may_succeed_later
+from ._masking import is_fitz_url
+from ._runner import NO_EVENTLET
+from ._settings import invalid
 from ._worker import fail_worker, is_failing, is_stopping
 
 LOG: Final = logging.getLogger("fitzwire.celery")
@@ -30,6 +38,10 @@ class OutcomeGuard(bootsteps.Step):
     requires = ("celery.worker.components:Pool",)
 
     def create(self, parent: Any) -> None:
+        conf = parent.app.conf
+        urls = f"{conf.broker_read_url} {conf.broker_write_url} {conf.result_backend}"
+        if type(parent.pool).__module__ == "celery.concurrency.eventlet" and is_fitz_url(urls):
+            raise invalid(NO_EVENTLET)
         self._pool, self._submit = parent.pool, parent.pool.apply_async
         self._resending: list[threading.Thread] = []
         parent.pool.apply_async = self._apply_async
@@ -47,12 +59,14 @@ class OutcomeGuard(bootsteps.Step):
         if not pool.uses_semaphore:  # tasks may wait inside the pool, and must not be acknowledged if they never start
             accept = options["accept_callback"]
             options["accept_callback"] = lambda *details: is_failing() or accept(*details)
-        options["callback"] = partial(self._on_return, request, options["callback"])
+        ending = Ending(request, self._keep)
+        options["callback"] = partial(ending.on_return, options["callback"])
+        for name in "error_callback", "timeout_callback":
+            if options.get(name) is not None:
+                options[name] = partial(ending.call, options[name])
         return self._submit(run_attempt, (target, bool(request.task.acks_late), limit, *args), kwargs, **options)
 
-    def _on_return(self, request: Any, callback: Any, result: Any, **options: Any) -> Any:
-        if not isinstance(result, Unfinished):
-            return callback(result, **options)
+    def _keep(self, request: Any, result: Unfinished) -> None:
         task_ready(request)
         if result.cause is not None:
             LOG.error("the outcome of the task %s[%s] was not stored: %s", request.name, request.id, result.cause)
@@ -65,7 +79,6 @@ class OutcomeGuard(bootsteps.Step):
             self._resending.append(thread)
         elif not is_failing():  # otherwise the shutdown releases it, and this worker does not get it again
             request.reject(requeue=True)
-        return None
 
     def start(self, parent: Any) -> None:
         """Does nothing, but Celery calls it."""
@@ -73,6 +86,62 @@ class OutcomeGuard(bootsteps.Step):
     def stop(self, parent: Any) -> None:
         for thread in self._resending:
             thread.join()
+
+
+class Ending:
+    """Calls a request's callbacks, in which the main process stores the failure of a task that was killed.
+
+    Celery acknowledges such a task first. Here that waits until the failure and the errbacks are stored.
+    """
+
+    def __init__(self, request: Any, keep: Callable[[Any, Unfinished], None]) -> None:
+        self._request = request
+        self._keep = keep
+        self._kept = self._stored = False  # a hard time limit has two callbacks
+
+    def on_return(self, callback: Any, result: Any, **options: Any) -> Any:
+        if isinstance(result, Unfinished):
+            return self._keep(self._request, result)
+        return self.call(callback, result, **options)
+
+    def call(self, callback: Any, *args: Any, **options: Any) -> None:
+        if options.get("soft"):  # it only logs, possibly in another thread
+            return callback(*args, **options)
+        if self._kept:
+            return
+        with verdicts_held(self._request) as verdicts:
+            try:
+                callback(*args, **options)
+            except Exception as error:
+                if (cause := fitz_error_in(error)) is None or is_caused_by_message(cause) or self._stored:
+                    raise
+                self._kept = True
+                unfinished = Unfinished(str(cause), permanent=not may_succeed_later(cause))
+                verdicts[:] = [partial(self._keep, self._request, unfinished)]
+            else:
+                self._stored = True
+
+
+@contextmanager
+def verdicts_held(request: Any) -> Generator[list[Callable[[], object]]]:
+    """Delays a request's acknowledgement or rejection until the end of the block."""
+    verdicts: list[Callable[[], object]] = []
+    acknowledge, reject = request.acknowledge, request.reject
+    request.acknowledge = lambda: verdicts.append(acknowledge)
+    request.reject = lambda *args, **options: verdicts.append(partial(reject, *args, **options))
+    try:
+        yield verdicts
+    finally:
+        del request.acknowledge, request.reject
+        for verdict in verdicts:
+            verdict()
+
+
+def fitz_error_in(error: BaseException | None) -> fitzwire.FitzError | None:
+    """Returns the error of Fitz that has caused another, such as kombu's `OperationalError`."""
+    while error is not None and not isinstance(error, fitzwire.FitzError):
+        error = error.__cause__
+    return error
 
 
 def resend(request: Any) -> None:

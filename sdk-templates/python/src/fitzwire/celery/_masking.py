@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from ssl import SSLContext
 from typing import Any, Final
 
 from celery import bootsteps
@@ -30,14 +29,24 @@ def without_tokens(value: Any) -> Any:
     return masked(value, MASK) if is_fitz_url(value) else value
 
 
+def plain(value: Any) -> Any:
+    """Returns a value that JSON can hold. Any other object, which may contain a secret, becomes its type's name."""
+    if isinstance(value, Mapping):
+        return {str(key): plain(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [plain(item) for item in value]
+    return value if value is None or isinstance(value, str | int | float) else f"<{type(value).__name__}>"
+
+
 def mask_settings() -> None:
     """Extends Celery's own filters, for which it has no hook.
 
     They miss the later URLs of a list with commas, and any URL under another name, such as Django's CELERY_BROKER_URL.
     """
-    filter_settings, sanitize_url = utils.filter_hidden_settings, utils.sanitize_url
+    name = "sanitize_url" if hasattr(utils, "sanitize_url") else "maybe_sanitize_url"  # before Celery 5.7
+    filter_settings, sanitize_url = utils.filter_hidden_settings, getattr(utils, name)
     utils.filter_hidden_settings = lambda conf: without_tokens(filter_settings(conf))
-    utils.sanitize_url = lambda url, mask=MASK: masked(url, mask) if is_fitz_url(url) else sanitize_url(url, mask)
+    setattr(utils, name, lambda url, mask=MASK: masked(url, mask) if is_fitz_url(url) else sanitize_url(url, mask))
 
 
 class MaskedStats(bootsteps.StartStopStep):
@@ -50,8 +59,5 @@ class MaskedStats(bootsteps.StartStopStep):
             return None
         broker = without_tokens(obj.connection.info())
         del broker["password"]
-        broker["transport_options"] = options = utils.filter_hidden_settings(broker["transport_options"])
-        for part in broker, options:
-            if isinstance(part.get("ssl"), SSLContext) or callable(part.get("ssl")):
-                part["ssl"] = True  # the reply has to be serializable
-        return {"broker": broker}
+        broker["transport_options"] = utils.filter_hidden_settings(broker["transport_options"])
+        return {"broker": plain(broker)}

@@ -12,13 +12,18 @@ import os
 import signal
 import socket
 import sys
-import threading
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
+from contextvars import Context, copy_context
 from functools import partial
 from typing import Any, Final, TypeVar
 
+from ._settings import invalid
+
 T = TypeVar("T")
+
+NO_EVENTLET: Final = "Fitz does not support eventlet: use gevent, or the pool prefork, threads or solo"
+"""Its locks, such as those of log handlers, fail when they are shared with another OS thread."""
 
 
 def gevent_monkey() -> Any:
@@ -27,11 +32,17 @@ def gevent_monkey() -> Any:
     return monkey if monkey is not None and monkey.is_module_patched("threading") else None
 
 
+def reject_eventlet() -> None:
+    patcher = sys.modules.get("eventlet.patcher")
+    if patcher is not None and patcher.is_monkey_patched("thread"):
+        raise invalid(NO_EVENTLET)
+
+
 class ThreadLatch:
     """Blocks one thread until another opens it. A bare lock stays consistent when a signal handler raises."""
 
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
+    def __init__(self, new_lock: Callable[[], _thread.LockType]) -> None:
+        self._lock = new_lock()
         self._lock.acquire()
 
     def open(self) -> None:
@@ -63,7 +74,13 @@ class GreenletLatch:
 
 
 def new_latch() -> ThreadLatch | GreenletLatch:
-    return GreenletLatch() if gevent_monkey() else ThreadLatch()
+    if (monkey := gevent_monkey()) is None:
+        return ThreadLatch(_thread.allocate_lock)
+    import gevent
+
+    if gevent.getcurrent() is gevent.get_hub():  # a signal handler, such as that of a cold shutdown, cannot yield
+        return ThreadLatch(monkey.get_original("_thread", "allocate_lock"))
+    return GreenletLatch()
 
 
 class EventLoop(asyncio.SelectorEventLoop):
@@ -86,6 +103,7 @@ class Runner:
     """An event loop in a daemon thread. It lives as long as its process."""
 
     def __init__(self) -> None:
+        reject_eventlet()
         self._process = os.getpid()
         self._tasks: set[asyncio.Task[Any]] = set()
         monkey, started = gevent_monkey(), new_latch()
@@ -110,9 +128,12 @@ class Runner:
         if self.alive:
             self._loop.call_soon_threadsafe(function, *args)
 
-    def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-        """Starts a task and keeps a reference to it. Call it on the loop."""
-        task = self._loop.create_task(work)
+    def spawn(self, work: Coroutine[Any, Any, T], context: Context | None = None) -> asyncio.Task[T]:
+        """Starts a task and keeps a reference to it. Call it on the loop.
+
+        By default the task has an empty context, so that it does not keep the limits of the call that has started it.
+        """
+        task = self._loop.create_task(work, context=Context() if context is None else context)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task
@@ -131,7 +152,7 @@ class Runner:
             ended.open()
 
         def begin() -> None:
-            tasks.append(self.spawn(work))
+            tasks.append(self.spawn(work, copy_context()))
             tasks[0].add_done_callback(end)
 
         try:

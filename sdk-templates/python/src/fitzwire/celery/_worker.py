@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from celery._state import get_current_worker_task
+from celery._state import _get_active_apps, get_current_worker_task
 from celery.platforms import EX_FAILURE
 
 
@@ -19,6 +19,12 @@ def is_own_broker(link: object) -> bool:
         return False
     with task.app.connection_for_write() as connection:  # this does not connect
         return connection.transport.driver_type == "fitz" and connection.transport.session.link is link
+
+
+def is_event_exchange(exchange: str) -> bool:
+    """Whether an exchange carries Celery's events, for which every monitor has a queue of its own."""
+    apps = (app for app in list(_get_active_apps()) if app.configured)
+    return exchange == "celeryev" or any(app.conf.event_exchange == exchange for app in apps)
 
 
 def remind_worker(task_id: str) -> None:
