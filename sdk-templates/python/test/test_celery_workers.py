@@ -126,6 +126,18 @@ def test_a_cold_shutdown_neither_waits_for_its_task_nor_loses_it(broker: dict[st
 
 
 @pytest.mark.long
+def test_a_task_that_is_terminated_under_gevent_is_revoked_and_leaves_its_queue(broker: dict[str, str]) -> None:
+    with rig_on(f"fitz://{broker['tcp']}") as rig:
+        rig.worker("--pool=gevent", *ONE_SLOT)
+        result = rig.task("hold", "job").delay()
+        assert rig.event() == "job"
+        result.revoke(terminate=True)
+        with pytest.raises(TaskRevokedError):
+            result.get(WAIT)
+        assert rig.task("add", 1, 1).delay().get(WAIT) == 2  # it needs the only slot
+
+
+@pytest.mark.long
 def test_flower_shows_and_controls_workers_and_tasks(broker: dict[str, str]) -> None:
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]

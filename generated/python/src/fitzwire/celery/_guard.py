@@ -104,6 +104,10 @@ class Ending:
     def on_return(self, callback: Any, result: Any, **options: Any) -> Any:
         if isinstance(result, Unfinished):
             return self._keep(self._request, result)
+        if isinstance(result, tuple) and result[0] is False:  # the tracer has 0 for a success
+            # The gevent pool reports a killed task like this, and Celery would acknowledge it. A revocation does that
+            # itself, and a shutdown releases the task.
+            return task_ready(self._request)
         return self.call(callback, result, **options)
 
     def call(self, callback: Any, *args: Any, **options: Any) -> None:
