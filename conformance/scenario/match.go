@@ -420,7 +420,7 @@ func number(v any) (*big.Float, bool) {
 		}
 		return big.NewFloat(v), true
 	case json.Number:
-		f, ok := new(big.Float).SetString(v.String())
+		f, ok := new(big.Float).SetPrec(53).SetString(v.String()) // rounded like the float64 of a scenario
 		return f, ok
 	}
 	return nil, false
