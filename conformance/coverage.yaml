@@ -149,11 +149,9 @@ inside:
   - clauses: [S-71]
     lacks: [rejecting]
     reason: "shows only while an fsync is in flight, and no peer can choose that moment"
-  - clauses: [Q-39]
+  - clauses: [Q-39, Q-77]
     lacks: [rejecting]
-    reason: "events and headers are reports, which reject nothing"
-  - clauses: [Q-77]
-    reason: "spans and hooks stay inside the program; the tests of each SDK count them"
+    reason: "events, headers and spans are reports, which reject nothing"
   - clauses: ["PL-*"]
     reason: "typed handles only convert bodies, which scenarios see as bytes; the tests of each SDK read the shared payload vectors"
   - clauses: [payload.invalid]

@@ -76,7 +76,7 @@ states:
 
 telemetry:                          # what traces, metrics and events are called; the messaging conventions of OpenTelemetry are still marked Development
   system: fitz                      # value of the attribute system, and the first part of the name of every span
-  operations:                       # what an error and a span belong to, beside the generated methods; the name of a span is the system, a dot and this
+  operations:                       # what an error and a span belong to, beside the generated methods
     connect: {name: connect, doc: Open the first session of a client.}
     close: {name: close, doc: "Close a client and release its leases."}
     selector: {name: selector, doc: Parse a selector.}
@@ -129,28 +129,41 @@ telemetry:                          # what traces, metrics and events are called
     receive: [queue.receive, stream.read]
     process: [queue.process]
     settle: [queue.complete, queue.settle]
+  spans:                            # a span is named by the system, a dot and its operation, and is a client span unless listed here
+    kinds:
+      producer: [queue.send, queue.send_many, queue.submit, queue.submit_many, queue.outbox, stream.append, notice.publish]
+      consumer: [queue.process]
+      server: [rpc.process]
+    # These names end with a space and the route. Streams and notices often have a route per entity, which would make too many names.
+    route_in_name: [queue.send, queue.send_many, queue.submit, queue.submit_many, queue.outbox, queue.receive, queue.process, queue.complete, queue.settle]
+    batches: [queue.send_many, queue.submit_many, queue.receive, stream.append, stream.read]     # they have the attribute batch_count
   attributes:                       # of spans and of metrics; a route or an id is only in spans, and a token nowhere
-    system: {name: messaging.system, doc: The system above.}
+    system: {name: messaging.system, doc: The name of the messaging system.}
     operation: {name: messaging.operation.name, doc: Name of the operation.}
     operation_type: {name: messaging.operation.type, doc: "What the operation does with messages: send, receive, process or settle."}
     destination: {name: messaging.destination.name, doc: "The route or selector, in spans only."}
     message_id: {name: messaging.message.id, doc: "The id of the job that a handler has, in spans only."}
     attempt: {name: messaging.fitz.message.attempt, doc: "The job's attempt, from 1, in spans only."}
+    batch_count: {name: messaging.batch.message_count, doc: "How many messages a batch operation sent or received, in spans only."}
     server_address: {name: server.address, doc: Host of the broker.}
     server_port: {name: server.port, doc: Port of the broker.}
-    error_type: {name: error.type, doc: "Code of the error that the operation ended with, left out when it succeeded."}
-  metrics:
+    error_type: {name: error.type, doc: "After a failure, the error's code, or its type if it has no code."}
+  # The limits of the histograms' buckets, in seconds: those that the conventions advise (0.005 to 10), with more for local requests and long jobs.
+  buckets: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10, 30, 60, 300]
+  metrics:                          # every SDK emits a metric unless it has sdks; with an empty list only the name is reserved
     operation_duration: {name: messaging.client.operation.duration, kind: histogram, unit: s, doc: Time of an operation.}
     process_duration: {name: messaging.process.duration, kind: histogram, unit: s, doc: Time of a handler.}
-    connection_state: {name: fitz.connection.state, kind: gauge, unit: "1", doc: "1 for the client's current state, 0 for the others."}
+    sent_messages: {name: messaging.client.sent.messages, kind: counter, unit: "{message}", counts: [send], doc: Messages that the program tried to send.}
+    consumed_messages: {name: messaging.client.consumed.messages, kind: counter, unit: "{message}", counts: [receive, process], doc: Jobs and records that were delivered to the program.}
+    connection_state: {name: fitz.connection.state, kind: gauge, unit: "1", sdks: [], doc: "1 for the client's current state, 0 for the others."}
     reconnects: {name: fitz.reconnects, kind: counter, unit: "1", doc: Sessions that were opened after the first one.}
-    requests_in_flight: {name: fitz.requests.in_flight, kind: gauge, unit: "1", doc: Requests that are sent and not answered.}
+    requests_in_flight: {name: fitz.requests.in_flight, kind: gauge, unit: "1", sdks: [], doc: Requests that are sent and not answered.}
     subscription_dropped: {name: fitz.subscription.dropped, kind: counter, unit: "1", doc: Notifications that subscriptions lost.}
     lease_renewals: {name: fitz.lease.renewals, kind: counter, unit: "1", doc: Successful renewals.}
     lease_lost: {name: fitz.lease.lost, kind: counter, unit: "1", doc: Leases that were lost.}
-    observer_state: {name: fitz.observer.state, kind: gauge, unit: "1", doc: "1 for the observer's current state, 0 for the others."}
-    observer_staleness: {name: fitz.observer.staleness, kind: gauge, unit: s, doc: Time since the last complete listing of an observer.}
-    observer_passes: {name: fitz.observer.passes, kind: counter, unit: "1", doc: Complete listings of observers.}
+    observer_state: {name: fitz.observer.state, kind: gauge, unit: "1", sdks: [], doc: "1 for the observer's current state, 0 for the others."}
+    observer_staleness: {name: fitz.observer.staleness, kind: gauge, unit: s, sdks: [], doc: Time since the last complete listing of an observer.}
+    observer_passes: {name: fitz.observer.passes, kind: counter, unit: "1", sdks: [dotnet], doc: Complete listings of observers.}
   events:                           # things that happen without being the result of a call
     connected: {name: fitz.connected, doc: A session was opened; the count is its number.}
     connection_lost: {name: fitz.connection_lost, doc: A session ended.}

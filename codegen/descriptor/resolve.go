@@ -48,7 +48,10 @@ func New(spec *model.Spec) (*Protocol, error) {
 			return nil, err
 		}
 	}
-	return p, p.refusals()
+	if err := p.refusals(); err != nil {
+		return p, err
+	}
+	return p, p.checkTelemetry()
 }
 
 // setting resolves a default of clients.

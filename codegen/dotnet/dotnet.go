@@ -50,6 +50,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("Registry", wire, (*file).registry)
 	add("Routes", wire, (*file).routes)
 	add("Telemetry", public, (*file).telemetry)
+	add("Conventions", public, (*file).conventions)
 	for _, d := range p.Domains {
 		name := source.Pascal(d.Name)
 		if slices.ContainsFunc(files, func(f output.File) bool { return strings.EqualFold(path.Base(f.Path), name+".cs") }) {

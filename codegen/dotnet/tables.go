@@ -388,7 +388,7 @@ func (f *file) telemetry() error {
 	f.P("    /// <summary>Name of the source of activities, and of the meter.</summary>")
 	f.P("    public const string SourceName = %s;", quoted(public))
 	f.P("")
-	f.P("    /// <summary>Value of the attribute of the system. The name of an activity is this, a dot and the name of its operation.</summary>")
+	f.P("    /// <summary>Value of the attribute of the system. The name of an activity starts with this, a dot and the name of its operation.</summary>")
 	f.P("    public const string SystemName = %s;", quoted(t.System))
 	for _, l := range []struct {
 		suffix string
@@ -404,15 +404,6 @@ func (f *file) telemetry() error {
 			f.P("    public const string %s%s = %s;", source.Pascal(name.Name), l.suffix, quoted(name.Text))
 		}
 	}
-	f.P("")
-	f.P("    /// <summary>Returns the type of an operation that moves messages, such as send, and otherwise null.</summary>")
-	f.P("    internal static string? OperationType(string operation) => operation switch")
-	f.P("    {")
-	for _, operation := range t.OperationTypes {
-		f.P("        %s => %s,", quoted(operation.Key), quoted(operation.Value))
-	}
-	f.P("        _ => null,")
-	f.P("    };")
 	f.P("}")
 	return nil
 }

@@ -25,6 +25,7 @@ var printers = []struct {
 }{
 	{"admin", adminFiles}, {"bounds", boundsFiles}, {"clients", clientFiles}, {"dispatch", dispatchFiles}, {"entries", entryFiles},
 	{"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles},
+	{"go telemetry conventions", conventionFiles},
 	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},

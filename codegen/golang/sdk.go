@@ -126,7 +126,7 @@ func nameLists(p *descriptor.Protocol) ([]nameList, error) {
 		doc, prefix string
 		names       []*model.TelemetryName
 	}{
-		{"Names of operations: Error.Op, Operation.Name and, behind SpanPrefix, the name of a span.", "Op", p.OperationNames()},
+		{"Names of operations: Error.Op, Operation.Name and, after SpanPrefix, the start of the name of a span.", "Op", p.OperationNames()},
 		{"Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.", "Attribute", t.Attributes},
 		{"Names of metrics.", "Metric", t.Metrics},
 		{"Names of events.", "Event", t.Events},

@@ -162,7 +162,10 @@ func TestSDKTelemetryNames(t *testing.T) {
 			}
 		}
 	}
-	conventional := []string{"messaging.client.operation.duration", "messaging.process.duration"} // OpenTelemetry's own
+	conventional := []string{ // OpenTelemetry's own
+		"messaging.client.operation.duration", "messaging.process.duration",
+		"messaging.client.sent.messages", "messaging.client.consumed.messages",
+	}
 	for _, n := range slices.Concat(telemetry.Events, telemetry.Metrics) {
 		if !strings.HasPrefix(n.Text, telemetry.System+".") && !slices.Contains(conventional, n.Text) {
 			t.Errorf("%s is not a name of %s", n.Text, telemetry.System)

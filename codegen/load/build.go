@@ -331,18 +331,26 @@ func (l *loader) sdk() model.SDK {
 func telemetry(n node) model.Telemetry {
 	table := func(name string) []*model.TelemetryName {
 		return rows(n.get(name), func(k, v node) *model.TelemetryName {
-			return &model.TelemetryName{Named: named(k.str(), k, v), Text: v.get("name").str(), Kind: v.get("kind").str(), Unit: v.get("unit").str()}
+			return &model.TelemetryName{
+				Named: named(k.str(), k, v), Text: v.get("name").str(), Kind: v.get("kind").str(), Unit: v.get("unit").str(),
+				Counts: v.get("counts").strings(), Partial: v.get("sdks").exists(), SDKs: v.get("sdks").strings(),
+			}
 		})
 	}
-	var types []model.KeyValue
-	for kind, operations := range n.get("operation_types").pairs() {
-		for _, operation := range operations.strings() {
-			types = append(types, model.KeyValue{Key: operation, Value: kind.str()})
+	byOperation := func(lists node) (values []model.KeyValue) {
+		for value, operations := range lists.pairs() {
+			for _, operation := range operations.strings() {
+				values = append(values, model.KeyValue{Key: operation, Value: value.str()})
+			}
 		}
+		return values
 	}
+	spans := n.get("spans")
 	return model.Telemetry{
 		System: n.get("system").str(), Operations: table("operations"), Attributes: table("attributes"), Metrics: table("metrics"),
-		Events: table("events"), OperationTypes: types,
+		Events: table("events"), OperationTypes: byOperation(n.get("operation_types")),
+		SpanKinds: byOperation(spans.get("kinds")), RouteInName: spans.get("route_in_name").strings(),
+		Batches: spans.get("batches").strings(), Buckets: n.get("buckets").strings(),
 	}
 }
 

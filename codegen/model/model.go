@@ -539,12 +539,20 @@ type Telemetry struct {
 	Operations, Attributes, Metrics, Events []*TelemetryName
 	// OperationTypes has the name of each operation that moves messages, and its type, such as send.
 	OperationTypes []KeyValue
+	// SpanKinds has the name of each operation whose span is no client span, and its kind, such as producer.
+	SpanKinds []KeyValue
+	// RouteInName lists the operations whose span name has the route, and Batches those whose span has a message count.
+	RouteInName, Batches []string
+	Buckets              []string // limits of the histograms' buckets, as decimal numbers of seconds
 }
 
-// TelemetryName is one name of telemetry. Kind and Unit are those of a metric.
+// TelemetryName is one name of telemetry. Only a metric has more than a text.
 type TelemetryName struct {
 	Named
 	Text, Kind, Unit string
+	Counts           []string // the types of operation whose messages it adds up
+	Partial          bool     // only the languages in SDKs emit it
+	SDKs             []string
 }
 
 // Package names the package of one language.

@@ -39,7 +39,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	files := []output.File{{Path: openAPIPath, Origin: output.FromPrinter, Source: "admin", Content: append(api, '\n')}}
 	for name, value := range map[string]any{
 		"messages": g.messages(), "limits": g.limits(), "errors": g.errors(), "selectors": selectors,
-		"permissions": g.permissions(), "settings": p.Spec, "metrics": p.Spec,
+		"permissions": g.permissions(), "settings": p.Spec, "metrics": p.Spec, "telemetry": p,
 	} {
 		var out bytes.Buffer
 		source := name + ".md.tmpl"

@@ -81,7 +81,7 @@ func (f *file) telemetry() error {
 	t := &f.SDK.Telemetry
 	f.P("")
 	f.P("%s = %s", f.final("SYSTEM"), quoted(t.System))
-	f.docstring("", "Value of the attribute SYSTEM. The name of a span is this, a dot and the name of its operation.")
+	f.docstring("", "Value of the attribute SYSTEM. The name of a span starts with this, a dot and the name of its operation.")
 	for _, l := range []struct {
 		name, doc string
 		names     []*model.TelemetryName
@@ -102,13 +102,7 @@ func (f *file) telemetry() error {
 			f.docstring("    ", text)
 		}
 	}
-	f.section()
-	f.P("%s = {", f.final("OPERATION_TYPES"))
-	for _, operation := range t.OperationTypes {
-		f.P("    %s: %s,", quoted(operation.Key), quoted(operation.Value))
-	}
-	f.P("}")
-	f.docstring("", "The value of the attribute OPERATION_TYPE for each operation that moves messages.")
+	f.conventions()
 	return nil
 }
 

@@ -55,6 +55,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("clients", "What a client holds for the domains that have no hand-written code.", (*file).clients)
 	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
+	add("conventions", "The spans and metrics that a client emits.", (*file).conventions)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)
 	add("routes", "The grammars of routes.", (*file).routes)
 	root.name = "mod"

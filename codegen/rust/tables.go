@@ -179,16 +179,6 @@ func (f *file) names() error {
 		}
 		f.P("}")
 	}
-	f.P("")
-	f.P("/// Returns the value of the attribute OPERATION_TYPE, if the operation moves messages.")
-	f.P("pub fn operation_type(operation: &str) -> Option<&'static str> {")
-	f.P("    match operation {")
-	for _, one := range t.OperationTypes {
-		f.P("        %s => Some(%s),", quoted(one.Key), quoted(one.Value))
-	}
-	f.P("        _ => None,")
-	f.P("    }")
-	f.P("}")
 	return nil
 }
 

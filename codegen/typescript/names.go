@@ -64,7 +64,7 @@ func (f *file) textType(name, doc string, values []string) {
 func (f *file) telemetry() error {
 	t := &f.SDK.Telemetry
 	f.P("")
-	f.P("/** Value of `Attribute.system`. The name of a span is this, a dot and the name of its operation. */")
+	f.P("/** Value of `Attribute.system`. The name of a span starts with this, a dot and the name of its operation. */")
 	f.P("export const telemetrySystem = %s;", quoted(t.System))
 	for _, l := range []struct {
 		name, doc string
@@ -86,13 +86,6 @@ func (f *file) telemetry() error {
 		}
 		f.P("} as const;")
 	}
-	f.P("")
-	f.P("/** The value of `Attribute.operationType` for each operation that moves messages. */")
-	f.P("export const operationTypes: Readonly<Record<string, string>> = {")
-	for _, operation := range t.OperationTypes {
-		f.P("  %s: %s,", quoted(operation.Key), quoted(operation.Value))
-	}
-	f.P("};")
 	return nil
 }
 

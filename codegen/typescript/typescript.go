@@ -45,6 +45,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("registry.ts", (*file).registry)
 	add("routes.ts", (*file).routes)
 	add("telemetry.ts", (*file).telemetry)
+	add("conventions.ts", (*file).conventions)
 	return files, failed
 }
 

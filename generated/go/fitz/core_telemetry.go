@@ -24,6 +24,32 @@ type Operation struct {
 	// an outbox's batches, the polls of Follow, WatchPrefix and observers, and the transfer of a handler's large body.
 	// A tracer makes no span for it.
 	Background bool
+
+	moved *moved
+}
+
+// moved is what an operation has sent, or has received for the program.
+type moved struct {
+	count   int
+	headers []map[string]string // of received jobs
+}
+
+// Messages returns how many messages the operation has tried to send, or has received for the program. The result is
+// valid once the operation ends. A consumer's polls report none, because Hooks.Process sees each of their jobs.
+func (o Operation) Messages() int {
+	if o.moved == nil {
+		return 0
+	}
+	return o.moved.count
+}
+
+// ReceivedHeaders returns the headers of each job that Receive got. The result is valid once the operation ends, and
+// the hook must not change it.
+func (o Operation) ReceivedHeaders() []map[string]string {
+	if o.moved == nil {
+		return nil
+	}
+	return o.moved.headers
 }
 
 // ProcessInfo describes the job or call that a handler is about to get.
@@ -76,12 +102,27 @@ func inBackground(ctx context.Context) context.Context {
 
 // begin calls the hook for an operation that begins.
 func (c *engine) begin(ctx context.Context, op *sdk.Operation, route string) (context.Context, func(error)) {
+	return c.beginMoving(ctx, op, route, nil)
+}
+
+// counted returns the record of an operation that moves count messages. Without the hook it returns nil.
+func (c *engine) counted(count int) *moved {
+	if c.options.hooks.Begin == nil {
+		return nil
+	}
+	return &moved{count: count}
+}
+
+// beginMoving is begin for an operation that moves messages. The caller may change m until the operation ends.
+func (c *engine) beginMoving(
+	ctx context.Context, op *sdk.Operation, route string, m *moved,
+) (context.Context, func(error)) {
 	if c.options.hooks.Begin == nil {
 		return ctx, func(error) {}
 	}
 	return c.options.hooks.Begin(ctx, Operation{
 		Name: op.Name, Domain: op.Domain, Route: route, Server: c.server,
-		Type: sdk.OperationTypes[op.Name], Background: ctx.Value(backgroundMark{}) != nil,
+		Type: sdk.OperationTypes[op.Name], Background: ctx.Value(backgroundMark{}) != nil, moved: m,
 	})
 }
 

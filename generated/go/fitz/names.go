@@ -269,7 +269,7 @@ const (
 	SubscriptionLostClientClosed      SubscriptionLostReason = "client_closed"
 )
 
-// Names of operations: Error.Op, Operation.Name and, behind SpanPrefix, the name of a span.
+// Names of operations: Error.Op, Operation.Name and, after SpanPrefix, the start of the name of a span.
 const (
 	OpConnect              = "connect"                // Open the first session of a client.
 	OpClose                = "close"                  // Close a client and release its leases.
@@ -351,21 +351,24 @@ const (
 
 // Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.
 const (
-	AttributeSystem        = "messaging.system"               // The system above.
+	AttributeSystem        = "messaging.system"               // The name of the messaging system.
 	AttributeOperation     = "messaging.operation.name"       // Name of the operation.
 	AttributeOperationType = "messaging.operation.type"       // What the operation does with messages: send, receive, process or settle.
 	AttributeDestination   = "messaging.destination.name"     // The route or selector, in spans only.
 	AttributeMessageID     = "messaging.message.id"           // The id of the job that a handler has, in spans only.
 	AttributeAttempt       = "messaging.fitz.message.attempt" // The job's attempt, from 1, in spans only.
+	AttributeBatchCount    = "messaging.batch.message_count"  // How many messages a batch operation sent or received, in spans only.
 	AttributeServerAddress = "server.address"                 // Host of the broker.
 	AttributeServerPort    = "server.port"                    // Port of the broker.
-	AttributeErrorType     = "error.type"                     // Code of the error that the operation ended with, left out when it succeeded.
+	AttributeErrorType     = "error.type"                     // After a failure, the error's code, or its type if it has no code.
 )
 
 // Names of metrics.
 const (
 	MetricOperationDuration   = "messaging.client.operation.duration" // histogram in s: time of an operation
 	MetricProcessDuration     = "messaging.process.duration"          // histogram in s: time of a handler
+	MetricSentMessages        = "messaging.client.sent.messages"      // counter in {message}: messages that the program tried to send
+	MetricConsumedMessages    = "messaging.client.consumed.messages"  // counter in {message}: jobs and records that were delivered to the program
 	MetricConnectionState     = "fitz.connection.state"               // gauge: 1 for the client's current state, 0 for the others
 	MetricReconnects          = "fitz.reconnects"                     // counter: sessions that were opened after the first one
 	MetricRequestsInFlight    = "fitz.requests.in_flight"             // gauge: requests that are sent and not answered

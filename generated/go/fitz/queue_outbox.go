@@ -139,7 +139,7 @@ func (b *Outbox) Put(ctx context.Context, body []byte) (uint64, error) {
 }
 
 func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64, err error) {
-	ctx, done := b.engine.begin(ctx, outboxOperation, b.route)
+	ctx, done := b.engine.beginMoving(ctx, outboxOperation, b.route, b.engine.counted(1))
 	defer func() {
 		err = in(outboxOperation.Name, b.route, err)
 		done(err)

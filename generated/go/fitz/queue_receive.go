@@ -52,9 +52,16 @@ func (t take) request() (*request, error) {
 // release, which must not wait. If the request was abandoned, late is closed after its reply was handled so.
 func (s *session) take(
 	ctx context.Context, t take, release func([]*delivery),
-) (_ []*delivery, late <-chan struct{}, err error) {
-	ctx, done := s.engine.begin(ctx, takeOperation, t.selector)
+) (taken []*delivery, late <-chan struct{}, err error) {
+	received := s.engine.counted(0)
+	ctx, done := s.engine.beginMoving(ctx, takeOperation, t.selector, received)
 	defer func() {
+		if received != nil && !t.settles {
+			received.count = len(taken)
+			for _, d := range taken {
+				received.headers = append(received.headers, d.message.Headers)
+			}
+		}
 		err = in(takeOperation.Name, t.selector, err)
 		done(err)
 	}()

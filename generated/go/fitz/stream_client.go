@@ -51,7 +51,7 @@ var errNeedsSession = errors.New("the records need an append session")
 func (s *StreamClient) append(
 	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
 ) (first uint64, err error) {
-	ctx, done := s.engine.begin(ctx, appendOperation, route)
+	ctx, done := s.engine.beginMoving(ctx, appendOperation, route, s.engine.counted(len(entries)))
 	defer func() {
 		err = in(sdk.OpStreamAppend, route, err)
 		done(err)

@@ -281,8 +281,14 @@ func (r *StreamReader) locate(ctx context.Context) error {
 func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamFetchRequest, page *wire.StreamFetchReply) error {
 	request.Position, request.KnownEnd, request.DataID = r.Position(), r.knownEnd.Load(), r.DataID()
 	request.HasDataID = request.DataID != 0
-	wait := sdk.Time(request.Wait, 1)
-	if err := r.engine.poll(ctx, fetchOperation, request.Selector, request, page, wait); err != nil {
+	received := r.engine.counted(0)
+	ctx, done := r.engine.beginMoving(ctx, fetchOperation, request.Selector, received)
+	err := r.engine.exchange(ctx, fetchOperation, request.Selector, request, page, sdk.Time(request.Wait, 1))
+	if received != nil && err == nil {
+		received.count = len(page.Records)
+	}
+	done(err)
+	if err != nil {
 		return err
 	}
 	if !r.advances(request, page) {

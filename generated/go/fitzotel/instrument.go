@@ -6,7 +6,8 @@
 //
 // Each operation and each handler of a job or a call gets a span and a duration, named by the messaging conventions. The
 // trace context travels in the headers of jobs, stream records and calls, so a handler continues its sender's trace.
-// Polls and renewals make no spans. Counters report reconnects, lease renewals, lost leases and dropped notifications.
+// Polls and renewals make no spans. Counters report sent and consumed messages, reconnects, lease renewals, lost leases
+// and dropped notifications.
 package fitzotel
 
 import (

@@ -10,42 +10,41 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitzotel/conventions"
 )
 
 var system = attribute.String(fitz.AttributeSystem, fitz.TelemetrySystem)
 
-// durationBuckets are those of the messaging conventions, in seconds. OpenTelemetry's default suits milliseconds.
-var durationBuckets = []float64{0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10}
-
+// metrics has the instruments by their names.
 type metrics struct {
-	operationDuration, processDuration        metric.Float64Histogram
-	reconnects, renewals, lostLeases, dropped metric.Int64Counter
+	histograms map[string]metric.Float64Histogram
+	counters   map[string]metric.Int64Counter
 }
 
 // newMetrics creates the instruments. Errors go to OpenTelemetry's handler; a meter returns a usable instrument anyway.
 func newMetrics(meter metric.Meter) metrics {
-	histogram := func(name, description string) metric.Float64Histogram {
-		h, err := meter.Float64Histogram(name, metric.WithDescription(description), metric.WithUnit("s"),
-			metric.WithExplicitBucketBoundaries(durationBuckets...))
+	m := metrics{map[string]metric.Float64Histogram{}, map[string]metric.Int64Counter{}}
+	var err error
+	for name, i := range conventions.Histograms {
+		m.histograms[name], err = meter.Float64Histogram(name, metric.WithDescription(i.Description),
+			metric.WithUnit(i.Unit), metric.WithExplicitBucketBoundaries(conventions.Buckets...))
 		if err != nil {
 			otel.Handle(err)
 		}
-		return h
 	}
-	counter := func(name, description string) metric.Int64Counter {
-		c, err := meter.Int64Counter(name, metric.WithDescription(description))
+	for name, i := range conventions.Counters {
+		m.counters[name], err = meter.Int64Counter(name, metric.WithDescription(i.Description), metric.WithUnit(i.Unit))
 		if err != nil {
 			otel.Handle(err)
 		}
-		return c
 	}
-	return metrics{
-		operationDuration: histogram(fitz.MetricOperationDuration, "Time of an operation."),
-		processDuration:   histogram(fitz.MetricProcessDuration, "Time of a handler."),
-		reconnects:        counter(fitz.MetricReconnects, "Sessions that were opened after the first one."),
-		renewals:          counter(fitz.MetricLeaseRenewals, "Successful renewals."),
-		lostLeases:        counter(fitz.MetricLeaseLost, "Leases that were lost."),
-		dropped:           counter(fitz.MetricSubscriptionDropped, "Notifications that subscriptions lost."),
+	return m
+}
+
+// countMessages adds the messages of an operation or a handler to its counter, if it has one.
+func (m *metrics) countMessages(ctx context.Context, op fitz.Operation, messages int, err error) {
+	if name := conventions.Spans[op.Name].Counter; name != "" && messages > 0 {
+		m.counters[name].Add(context.WithoutCancel(ctx), int64(messages), metric.WithAttributes(labelsOf(op, err)...))
 	}
 }
 
@@ -55,13 +54,13 @@ func (m *metrics) count(e fitz.Event) {
 	switch e.Name {
 	case fitz.EventConnected:
 		if e.Count > 1 {
-			m.reconnects.Add(ctx, 1, labels)
+			m.counters[fitz.MetricReconnects].Add(ctx, 1, labels)
 		}
 	case fitz.EventLeaseRenewed:
-		m.renewals.Add(ctx, 1, labels)
+		m.counters[fitz.MetricLeaseRenewals].Add(ctx, 1, labels)
 	case fitz.EventLeaseLost:
-		m.lostLeases.Add(ctx, 1, labels)
+		m.counters[fitz.MetricLeaseLost].Add(ctx, 1, labels)
 	case fitz.EventSubscriptionLost:
-		m.dropped.Add(ctx, int64(e.Count), labels)
+		m.counters[fitz.MetricSubscriptionDropped].Add(ctx, int64(e.Count), labels)
 	}
 }

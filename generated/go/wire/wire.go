@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x81560b14e2053e1c
+	SpecFingerprint uint64 = 0x37971dd762fd18c9
 	HelloVersion           = 1
 )
 

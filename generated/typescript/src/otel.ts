@@ -10,6 +10,7 @@ import {
   type Attributes,
   type Context,
   context,
+  type Link,
   type MeterProvider,
   metrics,
   propagation,
@@ -21,15 +22,22 @@ import {
 } from '@opentelemetry/api';
 import { codeOf } from './base/failures.js';
 import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo } from './base/telemetry.js';
+import { buckets, counters, histograms, spanRules } from './gen/conventions.js';
 import { specVersion } from './gen/defaults.js';
-import { Attribute, Metric, operationTypes, telemetrySystem } from './gen/telemetry.js';
+import { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
 import { reasonOf } from './queue/reporter.js';
 
 /** The name of the tracer and the meter. */
 const scope = '@fitzwire/client';
 
-/** The buckets that the messaging conventions advise. OpenTelemetry's default ones are for milliseconds. */
-const secondsBuckets = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10];
+const kinds = {
+  client: SpanKind.CLIENT,
+  producer: SpanKind.PRODUCER,
+  consumer: SpanKind.CONSUMER,
+  server: SpanKind.SERVER,
+};
+
+const system = { [Attribute.system]: telemetrySystem };
 
 /**
  * Returns the hooks that report a client to the global tracer provider, meter provider and propagator:
@@ -43,42 +51,56 @@ export function openTelemetry(): Hooks {
   // By an operation, and by the headers of a job or call: what `inject` and `extract` know it by.
   const contexts = new WeakMap<object, Context>();
 
-  /** Starts a span, and returns it with the function that ends it and records its duration. */
-  function start(
-    info: OperationInfo | ProcessInfo,
-    kind: SpanKind,
-    parent: Context,
-    duration: 'operation' | 'process',
-  ) {
-    const attributes = attributesOf(info);
-    const options = { kind, attributes: { ...attributes, ...identityOf(info) } };
-    const span = trace.getTracer(scope, specVersion).startSpan(`${telemetrySystem}.${info.name}`, options, parent);
+  /** Adds the messages of an operation or a handler to its counter, if it has one. */
+  function countMessages(info: OperationInfo | ProcessInfo, messages: number | undefined, error: unknown): void {
+    const counter = instruments().counters.get(spanRules[info.name]?.counter ?? '');
+    if (messages) counter?.add(messages, attributesOf(info, error));
+  }
+
+  /** Starts a span, and returns it with the function that ends it and records its duration in a histogram. */
+  function start(info: OperationInfo | ProcessInfo, parent: Context, histogram: string, links: Link[] = []) {
+    const rule = spanRules[info.name];
+    const name = `${telemetrySystem}.${info.name}${rule?.routeInName && info.route ? ` ${info.route}` : ''}`;
+    const attributes = { ...attributesOf(info), ...identityOf(info) };
+    const options = { kind: kinds[rule?.kind ?? 'client'], attributes, links };
+    const span = trace.getTracer(scope, specVersion).startSpan(name, options, parent);
     const began = performance.now();
-    const end = (error?: unknown): void => {
-      const failed = error === undefined ? {} : markFailed(span, error);
-      instruments()[duration].record((performance.now() - began) / 1000, { ...attributes, ...failed });
+    const end = (error: unknown): void => {
+      if (error !== undefined) markFailed(span, error);
+      const seconds = (performance.now() - began) / 1000;
+      instruments().histograms.get(histogram)?.record(seconds, attributesOf(info, error));
       span.end();
     };
-    return { within: trace.setSpan(parent, span), end };
+    return { span, within: trace.setSpan(parent, span), end };
   }
 
   return {
     begin(operation) {
-      if (operation.background) return undefined;
-      const kind = operationTypes[operation.name] === 'send' ? SpanKind.PRODUCER : SpanKind.CLIENT;
-      const { within, end } = start(operation, kind, context.active(), 'operation');
+      const count = (error?: unknown): void => countMessages(operation, operation.messages, error);
+      if (operation.background) return count;
+      const { span, within, end } = start(operation, context.active(), Metric.operationDuration);
       contexts.set(operation, within);
-      return end;
+      return (error) => {
+        if (spanRules[operation.name]?.batch) span.setAttribute(Attribute.batchCount, operation.messages ?? 0);
+        // Before version 1.9 of OpenTelemetry's API, a span that has started takes no links.
+        if (operation.receivedHeaders) span.addLinks?.(operation.receivedHeaders.flatMap(linksTo));
+        count(error);
+        end(error);
+      };
     },
     inject(headers, operation) {
       propagation.inject(contexts.get(operation) ?? context.active(), headers);
     },
     process(info) {
-      const kind = info.name === 'queue.process' ? SpanKind.CONSUMER : SpanKind.SERVER;
       // Not the active context, which is that of whoever connected or started the consumer.
-      const { within, end } = start(info, kind, propagation.extract(ROOT_CONTEXT, info.headers), 'process');
+      const sender = propagation.extract(ROOT_CONTEXT, info.headers);
+      const links = info.name === 'queue.process' ? linksTo(info.headers) : [];
+      const { within, end } = start(info, sender, Metric.processDuration, links);
       contexts.set(info.headers, within);
-      return end;
+      return (error) => {
+        countMessages(info, 1, error);
+        end(error);
+      };
     },
     extract(headers) {
       const within = contexts.get(headers) ?? propagation.extract(ROOT_CONTEXT, headers);
@@ -86,21 +108,30 @@ export function openTelemetry(): Hooks {
       return (handler) => context.with(within, handler);
     },
     event: keepingLog(({ name, count = 0 }) => {
-      if (name === 'fitz.lease.lost') instruments().leasesLost.add(1);
-      if (name === 'fitz.connected' && count > 1) instruments().reconnects.add(1);
+      const add = (metric: string, amount = 1) => instruments().counters.get(metric)?.add(amount, system);
+      if (name === 'fitz.connected' && count > 1) add(Metric.reconnects);
+      if (name === 'fitz.lease.renewed') add(Metric.leaseRenewals);
+      if (name === 'fitz.lease.lost') add(Metric.leaseLost);
+      if (name === 'fitz.subscription.lost') add(Metric.subscriptionDropped, count);
     }),
   };
 }
 
+/** Returns the link to the span that sent these headers, or none if they have no trace context. */
+function linksTo(headers: ProcessInfo['headers']): Link[] {
+  const sender = trace.getSpanContext(propagation.extract(ROOT_CONTEXT, headers));
+  return sender === undefined ? [] : [{ context: sender }];
+}
+
 function instrumentsOf(provider: MeterProvider) {
   const meter = provider.getMeter(scope, specVersion);
-  const seconds = { unit: 's', advice: { explicitBucketBoundaries: secondsBuckets } };
+  const advice = { explicitBucketBoundaries: [...buckets] };
   return {
     provider,
-    operation: meter.createHistogram(Metric.operationDuration, seconds),
-    process: meter.createHistogram(Metric.processDuration, seconds),
-    leasesLost: meter.createCounter(Metric.leaseLost),
-    reconnects: meter.createCounter(Metric.reconnects),
+    histograms: new Map(
+      histograms.map(({ name, ...rest }) => [name, meter.createHistogram(name, { ...rest, advice })]),
+    ),
+    counters: new Map(counters.map(({ name, ...rest }) => [name, meter.createCounter(name, rest)])),
   };
 }
 
@@ -114,16 +145,18 @@ function currentInstruments(): () => ReturnType<typeof instrumentsOf> {
   };
 }
 
-/** Returns the attributes that spans and metrics share. A list of addresses and a Unix socket have no port. */
-function attributesOf({ name, server }: OperationInfo | ProcessInfo): Attributes {
-  const [, host = server, port] = /^\[?([^,\]/]+)\]?:(\d+)$/.exec(server) ?? [];
-  const type = operationTypes[name];
+/** Returns the attributes that spans and metrics share. A cluster is named by its first address. */
+function attributesOf({ name, server }: OperationInfo | ProcessInfo, error?: unknown): Attributes {
+  const [first = ''] = server.split(',');
+  const [, host = first, port] = /^\[?([^\]/]+)\]?:(\d+)$/.exec(first) ?? []; // a Unix socket has no port
+  const type = spanRules[name]?.type;
   return {
-    [Attribute.system]: telemetrySystem,
+    ...system,
     [Attribute.operation]: name,
     ...(type && { [Attribute.operationType]: type }),
     [Attribute.serverAddress]: host,
     ...(port && { [Attribute.serverPort]: Number(port) }),
+    ...(error !== undefined && { [Attribute.errorType]: errorTypeOf(error) }),
   };
 }
 
@@ -139,9 +172,11 @@ function identityOf({
   };
 }
 
-/** Marks a span as failed, and returns the attribute that says how. */
-function markFailed(span: Span, error: unknown): Attributes {
-  const attributes = { [Attribute.errorType]: codeOf(error) ?? (error instanceof Error ? error.name : '_OTHER') };
-  span.setAttributes(attributes).setStatus({ code: SpanStatusCode.ERROR, message: reasonOf(error) });
-  return attributes;
+function errorTypeOf(error: unknown): string {
+  return codeOf(error) ?? (error instanceof Error ? error.name : '_OTHER');
+}
+
+function markFailed(span: Span, error: unknown): void {
+  span.setAttribute(Attribute.errorType, errorTypeOf(error));
+  span.setStatus({ code: SpanStatusCode.ERROR, message: reasonOf(error) });
 }

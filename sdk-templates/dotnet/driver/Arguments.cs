@@ -65,6 +65,7 @@ internal sealed record Arguments
     public bool Reverse { get; init; }
     public bool Jump { get; init; }
     public bool Events { get; init; }
+    public bool Opentelemetry { get; init; }
     public bool Naive { get; init; }
     public bool CompleteOnReturn { get; init; }
     public bool StopWhenStuck { get; init; }

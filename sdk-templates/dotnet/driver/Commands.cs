@@ -37,6 +37,7 @@ internal static partial class Commands
             return new() { ["found"] = found };
         }),
         ["stats"] = Answer(Stats),
+        ["telemetry.read"] = Answer(_ => Recorder.Read()),
         ["clock.set"] = Answer(call =>
         {
             Time time = call.Driver.Time;
@@ -365,6 +366,8 @@ internal static partial class Commands
             Logger = args.Events ? new EventLogger(call) : null,
         };
         FixedHeaders.Use(args.Headers);
+        if (args.Opentelemetry) FixedHeaders.Remove();
+        Recorder.Use(args.Opentelemetry);
         if ((args.CaFile ?? args.ServerName ?? args.ClientCert ?? args.ClientKey) is not null)
         {
             options.Tls = new()

@@ -53,6 +53,14 @@ internal sealed class FixedHeaders : DistributedContextPropagator
         ActivitySource.AddActivityListener(_listener);
     }
 
+    /// <summary>Restores the platform's propagator, until headers are selected again.</summary>
+    public static void Remove()
+    {
+        _listener?.Dispose();
+        _listener = null;
+        Current = CreateDefaultPropagator();
+    }
+
     public override void Inject(Activity? activity, object? carrier, PropagatorSetterCallback? setter)
     {
         foreach ((string name, string value) in OfCommand) setter?.Invoke(carrier, name, value);

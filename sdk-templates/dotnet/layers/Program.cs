@@ -33,7 +33,7 @@ string[][] rows =
 ];
 
 // These generated files belong to no domain, and count as Base.
-string[] shared = ["Bounds", "Defaults", "Errors", "Names", "Registry", "Routes", "Session", "Telemetry"];
+string[] shared = ["Bounds", "Conventions", "Defaults", "Errors", "Names", "Registry", "Routes", "Session", "Telemetry"];
 
 string root = Path.Combine(args.Single(), "src", "Fitzwire.Client");
 var language = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None);

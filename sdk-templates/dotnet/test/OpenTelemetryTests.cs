@@ -94,13 +94,13 @@ public sealed class OpenTelemetryTests : IDisposable
         Activity[] spans = Spans();
         string[] expected =
         [
-            $"fitz.queue.send Producer send {Jobs} parent -1",
-            $"fitz.queue.process Consumer process {Jobs} parent 0",
-            $"fitz.queue.process Consumer process {Jobs} parent 0",
+            $"fitz.queue.send {Jobs} Producer send {Jobs} parent -1",
+            $"fitz.queue.process {Jobs} Consumer process {Jobs} parent 0",
+            $"fitz.queue.process {Jobs} Consumer process {Jobs} parent 0",
             "fitz.rpc.call Client  rpc://a/b parent 2",
             "fitz.rpc.process Server  rpc://a/b parent 3",
             "fitz.stream.append Producer send stream://a/b/c parent 4",
-            "fitz.queue.process Consumer process queue://a/b/d parent 5",
+            "fitz.queue.process queue://a/b/d Consumer process queue://a/b/d parent 5",
         ];
         Assert.Equal(expected, spans.Select(Describe));
         Assert.Single(spans.DistinctBy(span => span.TraceId));
@@ -152,7 +152,7 @@ public sealed class OpenTelemetryTests : IDisposable
 
         Assert.Contains($"{LeaseRenewedEvent} kv://a/b/c held key leader", renewed);
         Assert.Equal(
-            ["fitz.queue.process 4", "fitz.queue.send 4"],
+            [$"fitz.queue.process {Jobs} 4", $"fitz.queue.send {Jobs} 4"],
             Spans().CountBy(span => span.DisplayName).Select(one => $"{one.Key} {one.Value}").Order());
 
         Task HandleAsync(QueueMessage job, CancellationToken cancelled)

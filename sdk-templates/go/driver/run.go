@@ -51,6 +51,7 @@ type driver struct {
 	group   sync.WaitGroup
 
 	messages sync.Map // *fitz.QueueMessage by its id
+	recorder Recorder // nil without the feature opentelemetry
 
 	mu      sync.Mutex
 	out     *json.Encoder
@@ -61,14 +62,16 @@ type driver struct {
 }
 
 // Run runs the driver until in ends, and returns the exit code.
-func Run(in io.Reader, out, log io.Writer) int {
+func Run(in io.Reader, out, log io.Writer) int { return run(in, out, log, nil) }
+
+func run(in io.Reader, out, log io.Writer, recorder Recorder) int {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &driver{
 		log: log, time: newClocks(), context: ctx, started: runtime.NumGoroutine(), out: json.NewEncoder(out),
 		handles: map[string]any{}, counts: map[string]uint64{}, calls: map[uint64]context.CancelFunc{},
-		bodies: map[string]chan error{},
+		bodies: map[string]chan error{}, recorder: recorder,
 	}
-	d.write("hello", hello)
+	d.write("hello", d.greeting())
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, lineMax)
 	var err error
@@ -344,6 +347,8 @@ type args struct {
 	CompleteOnReturn, StopWhenStuck, Naive, Jump, Events bool
 	InDoubt                                              fitz.OutboxInDoubt
 	ServiceName                                          string
+
+	OpenTelemetry bool // of the feature opentelemetry
 
 	// Of the features kv_control and stream_control.
 	WaitMs *ms // nil: not given

@@ -55,7 +55,7 @@ func (n *NoticeClient) receivers() receivers {
 // whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
 func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (err error) {
 	c, op := n.engine, &sdk.NoticePublishOperation
-	ctx, done := c.begin(ctx, op, route)
+	ctx, done := c.beginMoving(ctx, op, route, c.counted(1))
 	defer func() { done(err) }()
 	value, err := encode(op, route, &wire.NoticePublishRequest{Route: route, Body: body})
 	if err != nil && len(body) > bounds.NoticeBodyMax-len(route) && op.Check(route) == nil {

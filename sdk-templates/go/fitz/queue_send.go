@@ -15,8 +15,11 @@ import (
 func (c *engine) enqueue(
 	ctx context.Context, e *encoder, message sdk.Message, attachment *Attachment, keyed bool, reply sdk.Reply,
 ) (err error) {
-	op := e.op
-	ctx, done := c.begin(ctx, op, e.route)
+	op, count := e.op, 1
+	if batch, ok := message.(*wire.QueueEnqueueBatchRequest); ok {
+		count = len(batch.Entries)
+	}
+	ctx, done := c.beginMoving(ctx, op, e.route, c.counted(count))
 	defer func() {
 		err = in(op.Name, e.route, err)
 		done(err)

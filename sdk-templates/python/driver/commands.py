@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import importlib
 import io
 import itertools
 import math
@@ -47,7 +48,7 @@ COMMANDS: dict[str, Command] = {}
 
 FEATURES = (
     "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
-    "kv queue stream schedule transfer levels workers kv_control stream_control"
+    "kv queue stream schedule transfer levels workers kv_control stream_control opentelemetry"
 )
 
 HELLO: Result = {
@@ -70,7 +71,7 @@ ARGUMENTS = set(
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
     number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
-    keys order window
+    keys order window opentelemetry
     """.split()
 )
 """The arguments of all commands."""
@@ -159,6 +160,16 @@ class Telemetry(Hooks):
             self._call.emit("client.event", {"name": event.name, **count})
 
 
+def recorder() -> Any:
+    """Loads the module on first use, because importing OpenTelemetry would slow down every start of the driver."""
+    return importlib.import_module("recorder")
+
+
+@command("telemetry.read")
+async def telemetry_read(_: Call) -> Result:
+    return recorder().read()
+
+
 @command("client.connect")
 async def client_connect(call: Call) -> Result:
     """Opens a client. Its states are reported from then on."""
@@ -174,6 +185,8 @@ async def client_connect(call: Call) -> Result:
         options["ssl"] = lambda: context(args)
     if args.get("headers") or args.get("events"):
         options["hooks"] = Telemetry(call)
+    if args.get("opentelemetry"):
+        options["hooks"] = recorder().Hooks()
     client = await connect(args.get("url"), **options, **call.driver.time.options)
     call.keep(Handle(client=client))
     changes = client.status_changes()

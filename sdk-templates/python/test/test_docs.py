@@ -162,7 +162,11 @@ async def test_another_leader_goes_on(broker: dict[str, str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "printed"), [("typed", "completed, total 6\n"), ("telemetry", "fitz.queue.send\nfitz.queue.process\n")]
+    ("name", "printed"),
+    [
+        ("typed", "completed, total 6\n"),
+        ("telemetry", "fitz.queue.send queue://acme/shop/mail\nfitz.queue.process queue://acme/shop/mail\n"),
+    ],
 )
 def test_short_examples_run(name: str, printed: str, broker: dict[str, str]) -> None:
     command = [sys.executable, EXAMPLES / f"guide_{name}.py"]

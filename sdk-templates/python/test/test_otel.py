@@ -86,17 +86,18 @@ async def test_one_trace_runs_through_a_retry_a_call_and_a_stream(broker: dict[s
             await recorded.wait()
     spans = sorted(take_spans(), key=lambda span: span.start_time)
     names = {span.context.span_id: span.name for span in spans}
+    send, process = f"fitz.queue.send {jobs}", f"fitz.queue.process {jobs}"
     assert len({span.context.trace_id for span in spans}) == 1
     assert [(span.name, span.kind.name, span.parent and names[span.parent.span_id]) for span in spans] == [
         ("request", "INTERNAL", None),
-        ("fitz.queue.send", "PRODUCER", "request"),
-        ("fitz.queue.process", "CONSUMER", "fitz.queue.send"),
-        ("fitz.queue.process", "CONSUMER", "fitz.queue.send"),
-        ("fitz.rpc.call", "CLIENT", "fitz.queue.process"),
+        (send, "PRODUCER", "request"),
+        (process, "CONSUMER", send),
+        (process, "CONSUMER", send),
+        ("fitz.rpc.call", "CLIENT", process),
         ("fitz.rpc.process", "SERVER", "fitz.rpc.call"),
         ("fitz.stream.append", "PRODUCER", "fitz.rpc.process"),
-        ("fitz.queue.process", "CONSUMER", "fitz.stream.append"),
-        ("own", "INTERNAL", "fitz.queue.process"),
+        (f"fitz.queue.process {fed}", "CONSUMER", "fitz.stream.append"),
+        ("own", "INTERNAL", f"fitz.queue.process {fed}"),
     ]
     host, _, port = broker["tcp"].partition(":")
     assert dict(spans[2].attributes) == {
@@ -142,7 +143,8 @@ async def test_polls_and_renewals_make_no_spans(broker: dict[str, str]) -> None:
             clock.advance(1.3)
             await hooks.renewed.wait()
             proceed.set()
-        assert Counter(span.name for span in take_spans()) == {"fitz.queue.send": 4, "fitz.queue.process": 4}
+        names = Counter(span.name for span in take_spans())
+        assert names == {f"fitz.queue.send {jobs}": 4, f"fitz.queue.process {jobs}": 4}
     assert hooks.background >= {"queue.receive", "queue.keep", "queue.settle", "stream.read", "kv.changes"}
 
 

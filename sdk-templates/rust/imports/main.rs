@@ -32,7 +32,7 @@ fn row(layer: &str) -> Option<usize> {
 /// Returns the lowest layer that may use a generated module.
 fn lowest_user(generated: &str) -> &'static str {
     match generated {
-        "bounds" | "defaults" | "errors" | "names" | "registry" | "routes" | "session" => "base",
+        "bounds" | "conventions" | "defaults" | "errors" | "names" | "registry" | "routes" | "session" => "base",
         "methods" => "commit",
         "clients" => "client",
         "calls" | "*" | "" => "testing",

@@ -2,9 +2,8 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Once};
-use std::time::Duration;
 
-use opentelemetry::metrics::Histogram;
+use opentelemetry::metrics::{Counter, Histogram};
 use opentelemetry::propagation::Extractor;
 use opentelemetry::trace::TraceContextExt;
 use opentelemetry::{Context, KeyValue, global};
@@ -13,11 +12,9 @@ use tracing_opentelemetry::{OpenTelemetrySpanExt, SetParentError};
 
 use crate::base::logging::warn;
 use crate::core::options::{ConnectOptions, Headers};
-use crate::core::spans::Instrumentation;
-use crate::generated::names::{TELEMETRY_SYSTEM, attribute, metric, operation, operation_type};
-
-/// The buckets that the messaging conventions advise, in seconds.
-const BUCKETS: [f64; 14] = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1.0, 2.5, 5.0, 7.5, 10.0];
+use crate::core::spans::{Ended, Instrumentation};
+use crate::generated::conventions::{BUCKETS, COUNTERS, HISTOGRAMS, span_rule};
+use crate::generated::names::{TELEMETRY_SYSTEM, attribute, event, metric, operation};
 
 const NO_PROPAGATOR: &str =
     "Fitz cannot pass traces on to handlers: call opentelemetry::global::set_text_map_propagator";
@@ -25,7 +22,7 @@ const NO_LAYER: &str = "Fitz cannot continue traces in handlers: the tracing sub
                         of tracing-opentelemetry that fitzwire depends on";
 
 impl ConnectOptions {
-    /// Continues each trace from a sender to its handler, and records the durations of operations and handlers. It
+    /// Continues each trace from a sender to its handler, and records the metrics of the messaging conventions. It
     /// needs the feature `opentelemetry`.
     ///
     /// First install a `tracing-opentelemetry` layer, the global propagator and, for metrics, the global meter
@@ -34,10 +31,16 @@ impl ConnectOptions {
     #[must_use]
     pub fn opentelemetry(mut self) -> Self {
         let meter = global::meter("fitzwire");
-        let histogram = |name| meter.f64_histogram(name).with_unit("s").with_boundaries(BUCKETS.to_vec()).build();
+        let histograms = HISTOGRAMS.iter().map(|&(name, unit, description)| {
+            let builder = meter.f64_histogram(name).with_unit(unit).with_description(description);
+            (name, builder.with_boundaries(BUCKETS.to_vec()).build())
+        });
+        let counters = COUNTERS.iter().map(|&(name, unit, description)| {
+            (name, meter.u64_counter(name).with_unit(unit).with_description(description).build())
+        });
         self.instrumentation = Some(Arc::new(OpenTelemetry {
-            operations: histogram(metric::OPERATION_DURATION),
-            handlers: histogram(metric::PROCESS_DURATION),
+            histograms: histograms.collect(),
+            counters: counters.collect(),
             warned: Once::new(),
         }));
         self
@@ -45,8 +48,8 @@ impl ConnectOptions {
 }
 
 struct OpenTelemetry {
-    operations: Histogram<f64>,
-    handlers: Histogram<f64>,
+    histograms: HashMap<&'static str, Histogram<f64>>,
+    counters: HashMap<&'static str, Counter<u64>>,
     /// A setup that breaks traces is logged once.
     warned: Once,
 }
@@ -62,26 +65,55 @@ impl Instrumentation for OpenTelemetry {
     }
 
     fn continue_trace(&self, span: &Span, headers: &Headers) {
-        let carrier = Carrier(headers);
-        let sender = global::get_text_map_propagator(|one| one.extract_with_context(&Context::new(), &carrier));
-        if let Err(SetParentError::LayerNotFound) = span.set_parent(sender) {
+        if let Err(SetParentError::LayerNotFound) = span.set_parent(sender_of(headers)) {
             self.warned.call_once(|| warn(NO_LAYER));
         }
     }
 
-    fn measure(&self, name: &'static str, server: (&str, Option<i64>), time: Duration, error: Option<&'static str>) {
+    fn link(&self, span: &Span, headers: &Headers) {
+        span.add_link(sender_of(headers).span().span_context().clone()); // it ignores an invalid context
+    }
+
+    fn measure(&self, &Ended { name, server, time, messages, error }: &Ended<'_>) {
+        let rule = span_rule(name);
+        let counter = rule.counter.filter(|_| messages > 0);
+        if time.is_none() && counter.is_none() {
+            return;
+        }
         let attributes = [
             Some(KeyValue::new(attribute::SYSTEM, TELEMETRY_SYSTEM)),
             Some(KeyValue::new(attribute::OPERATION, name)),
-            operation_type(name).map(|kind| KeyValue::new(attribute::OPERATION_TYPE, kind)),
+            rule.operation_type.map(|kind| KeyValue::new(attribute::OPERATION_TYPE, kind)),
             Some(KeyValue::new(attribute::SERVER_ADDRESS, server.0.to_owned())),
             server.1.map(|port| KeyValue::new(attribute::SERVER_PORT, port)),
             error.map(|error| KeyValue::new(attribute::ERROR_TYPE, error)),
         ];
-        let is_handler = matches!(name, operation::QUEUE_PROCESS | operation::RPC_PROCESS);
-        let histogram = if is_handler { &self.handlers } else { &self.operations };
-        histogram.record(time.as_secs_f64(), &attributes.into_iter().flatten().collect::<Vec<_>>());
+        let attributes: Vec<_> = attributes.into_iter().flatten().collect();
+        if let Some(time) = time {
+            let is_handler = matches!(name, operation::QUEUE_PROCESS | operation::RPC_PROCESS);
+            let histogram = if is_handler { metric::PROCESS_DURATION } else { metric::OPERATION_DURATION };
+            self.histograms[histogram].record(time.as_secs_f64(), &attributes);
+        }
+        if let Some(counter) = counter {
+            self.counters[counter].add(messages as u64, &attributes);
+        }
     }
+
+    fn count_event(&self, name: &'static str, count: u64) {
+        let (counter, amount) = match name {
+            event::CONNECTED if count > 1 => (metric::RECONNECTS, 1),
+            event::LEASE_RENEWED => (metric::LEASE_RENEWALS, 1),
+            event::LEASE_LOST => (metric::LEASE_LOST, 1),
+            event::SUBSCRIPTION_LOST => (metric::SUBSCRIPTION_DROPPED, count),
+            _ => return,
+        };
+        self.counters[counter].add(amount, &[KeyValue::new(attribute::SYSTEM, TELEMETRY_SYSTEM)]);
+    }
+}
+
+/// Returns the context of the span that sent these headers.
+fn sender_of(headers: &Headers) -> Context {
+    global::get_text_map_propagator(|one| one.extract_with_context(&Context::new(), &Carrier(headers)))
 }
 
 struct Carrier<'a>(&'a Headers);

@@ -74,6 +74,7 @@ const known = {
   stopWhenStuck: flag,
   jump: flag,
   events: flag,
+  opentelemetry: flag,
   inDoubt: text,
   serviceName: text,
   follow: flag,

@@ -20,6 +20,7 @@ import { bodyOf, given, hex } from './arguments.js';
 import { attachmentCommands, sourceOf as chunksOf, Sink } from './attachment.js';
 import type { Call, Commands, Result } from './call.js';
 import { commitCommands } from './commit.js';
+import type { Recorder } from './driver.js';
 import { describe, Failure } from './failure.js';
 import { kvCommands } from './kv.js';
 import { outboxCommands } from './outbox.js';
@@ -48,6 +49,7 @@ export const commands: Commands = {
   'clock.settle': ({ driver }) => driver.time.settle(),
   'rng.seed': ({ driver, args }) => driver.time.seed(args.seed ?? '0'),
   'vector.read': readVector,
+  'telemetry.read': async (call) => (await recorderOf(call)).read(),
 
   'client.connect': connectClient,
   'client.status': (call) => connStatus(call.handle('client').status),
@@ -226,7 +228,7 @@ async function connectClient(call: Call): Promise<Result> {
   const options: NodeConnectOptions = {
     ...limits,
     ...call.driver.time.options,
-    hooks: hooksOf(call),
+    hooks: args.opentelemetry ? (await recorderOf(call)).hooks() : hooksOf(call),
     ...(Object.keys(tls).length > 0 ? { tls } : {}),
     ...(tokens === undefined ? {} : { token: sourceOf(tokens) }),
     signal: call.signal,
@@ -235,6 +237,11 @@ async function connectClient(call: Call): Promise<Result> {
   call.keep({ client });
   void report(client.statusChanges(), (status) => call.emit('client.state', connStatus(status)));
   return connStatus(client.status);
+}
+
+function recorderOf({ driver: { platform } }: Call): Promise<Recorder> {
+  if (platform.recorder === undefined) throw new Failure('opentelemetry', 'Unsupported');
+  return platform.recorder();
 }
 
 /** Makes the hooks that supply the runner's headers, and that emit the events of queues and outboxes. */

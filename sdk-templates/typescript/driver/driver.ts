@@ -1,9 +1,17 @@
+import type { Hooks } from '@fitzwire/client';
 import type { QueueMessage } from '@fitzwire/client/queue';
 import { specVersion } from '@fitzwire/client/testing';
 import { Call, type Handles, type Line, type Result } from './call.js';
 import { commands } from './commands.js';
 import { describe, Failure } from './failure.js';
 import { Time } from './time.js';
+
+/** Keeps what the OpenTelemetry hooks report. */
+export interface Recorder {
+  hooks(): Hooks;
+  /** Returns the result of `telemetry.read`. */
+  read(): Promise<Result>;
+}
 
 /** What the driver takes from the platform that it runs on. */
 export interface Platform {
@@ -13,6 +21,8 @@ export interface Platform {
   turn(): Promise<void>;
   /** Returns how many sockets, timers and the like are left. */
   tasks(): number;
+  /** Loads the recorder, if the driver has the feature `opentelemetry`. */
+  recorder?(): Promise<Recorder>;
 }
 
 export class Driver {

@@ -9,6 +9,7 @@ const driver = new Driver(
     turn: () => new Promise((resolve) => setImmediate(resolve)),
     // Handles of the event loop that are no pipe of the driver.
     tasks: () => process.getActiveResourcesInfo().filter((name) => !/^(Pipe|TTY|FS|Immediate)/.test(name)).length,
+    recorder: async () => (await import('./recorder.js')).recorder,
   },
   [
     ...[
@@ -30,7 +31,7 @@ const driver = new Driver(
       'rng',
       'wall',
     ],
-    ...['token', 'tokens', 'tls'],
+    ...['token', 'tokens', 'tls', 'opentelemetry'],
     ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers', 'kv_control', 'stream_control'],
   ],
 );

@@ -55,17 +55,17 @@ test('one trace runs from a producer through a retry, a call and a stream consum
   const spans = exporter.getFinishedSpans();
   const edges = spans.map(({ name, kind, parentSpanContext }) => {
     const parent = spans.find((span) => span.spanContext().spanId === parentSpanContext?.spanId);
-    return `${parent?.name ?? 'root'} > ${name} ${SpanKind[kind]}`.replaceAll('fitz.', '');
+    return `${parent?.name ?? 'root'} > ${name} ${SpanKind[kind]}`.replace(/fitz\.|queue:\/\/otel\/shop\//g, '');
   });
   assert.deepEqual(edges.sort(), [
-    'queue.process > invoice INTERNAL',
-    'queue.process > rpc.call CLIENT',
-    'queue.process > stream.append PRODUCER',
-    'queue.send > queue.process CONSUMER',
-    'queue.send > queue.process CONSUMER',
-    'root > queue.send PRODUCER',
+    'queue.process invoices > invoice INTERNAL',
+    'queue.process orders > rpc.call CLIENT',
+    'queue.process orders > stream.append PRODUCER',
+    'queue.send orders > queue.process orders CONSUMER',
+    'queue.send orders > queue.process orders CONSUMER',
+    'root > queue.send orders PRODUCER',
     'rpc.call > rpc.process SERVER',
-    'stream.append > queue.process CONSUMER',
+    'stream.append > queue.process invoices CONSUMER',
   ]);
   assert.equal(new Set(spans.map((span) => span.spanContext().traceId)).size, 1);
   const failed = spans.filter(({ status }) => status.code === SpanStatusCode.ERROR).map(({ attributes }) => attributes);
@@ -95,17 +95,27 @@ test('four jobs are eight spans, and their metrics have no route', async (t) => 
   let handled = 0;
   const consumer = await queue(client).consume(route, () => void (++handled === 4 && consumer.drain()));
   await consumer.wait();
-  assert.deepEqual(names(), [...Array(4).fill('fitz.queue.process'), ...Array(4).fill('fitz.queue.send')]);
+  const four = (name: string): string[] => Array(4).fill(`${name} ${route}`);
+  assert.deepEqual(names(), [...four('fitz.queue.process'), ...four('fitz.queue.send')]);
   const recorded = (await collector.collect()).resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
   const counts = recorded.map(({ descriptor, dataPoints }) => [
     descriptor.name,
-    ...dataPoints.map(({ value }) => (value as { count: number }).count),
+    ...dataPoints.map(({ value }) => (typeof value === 'number' ? value : value.count)),
   ]);
   assert.deepEqual(counts.sort(), [
+    ['messaging.client.consumed.messages', 4],
     ['messaging.client.operation.duration', 4],
+    ['messaging.client.sent.messages', 4],
     ['messaging.process.duration', 4],
   ]);
   assert.doesNotMatch(JSON.stringify(recorded), /queue:\/\/|message\.id/);
+});
+
+test('a cluster is named by its first address', () => {
+  const server = '[::1]:4191,b:4192';
+  openTelemetry().begin?.({ name: 'kv.get', domain: 'kv', route: '', server })?.();
+  const { attributes } = exporter.getFinishedSpans()[0] ?? assert.fail('no span');
+  assert.deepEqual([attributes['server.address'], attributes['server.port']], ['::1', 4191]);
 });
 
 test('idle consumers, renewals, followers, watches and observers make no spans', async () => {

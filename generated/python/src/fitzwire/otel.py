@@ -9,14 +9,14 @@ the headers of queue messages, stream records and calls, so that a handler conti
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Final
 
 import fitzwire
 from fitzwire import Attribute, Metric
 
-from ._gen.telemetry import OPERATION_TYPES, SYSTEM
+from ._gen.telemetry import BUCKETS, COUNTERS, HISTOGRAMS, SPAN_RULES, SYSTEM, SpanRule
 
 try:
     from opentelemetry import context, metrics, propagate, trace
@@ -28,12 +28,18 @@ __all__ = ["Hooks"]
 _SENDER: Final = ContextVar[trace.Span | None]("fitzwire.otel.sender", default=None)
 """The span for `inject`. It is not made current, because an operation such as `rpc.stream` yields to the program."""
 
-_BUCKETS: Final = (0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300)
-"""In seconds. OpenTelemetry's default buckets suit milliseconds."""
+_PLAIN: Final = SpanRule()
+
+_EVENT_COUNTERS: Final = {
+    "fitz.connected": Metric.RECONNECTS,
+    "fitz.lease.renewed": Metric.LEASE_RENEWALS,
+    "fitz.lease.lost": Metric.LEASE_LOST,
+    "fitz.subscription.lost": Metric.SUBSCRIPTION_DROPPED,
+}
 
 
 class Hooks(fitzwire.Hooks):
-    """Records a span and a duration for each operation and handler, and counts reconnects, renewals and lost leases.
+    """Records a span and a duration for each operation and handler, and counts messages and background events.
 
     Polls and renewals get neither a span nor a duration. A subclass that overrides a hook must call the inherited one.
     """
@@ -41,31 +47,32 @@ class Hooks(fitzwire.Hooks):
     def __init__(self) -> None:
         meter = metrics.get_meter("fitzwire")
         self._tracer = trace.get_tracer("fitzwire")
-        self._operation_duration, self._process_duration = (
-            meter.create_histogram(name.value, "s", explicit_bucket_boundaries_advisory=_BUCKETS)
-            for name in (Metric.OPERATION_DURATION, Metric.PROCESS_DURATION)
-        )
-        self._counters = {
-            "fitz.connected": meter.create_counter(Metric.RECONNECTS.value),
-            "fitz.lease.renewed": meter.create_counter(Metric.LEASE_RENEWALS.value),
-            "fitz.lease.lost": meter.create_counter(Metric.LEASE_LOST.value),
+        self._histograms: dict[str, metrics.Histogram] = {
+            name: meter.create_histogram(name, unit, description, explicit_bucket_boundaries_advisory=BUCKETS)
+            for name, unit, description in HISTOGRAMS
+        }
+        self._counters: dict[str, metrics.Counter] = {
+            name: meter.create_counter(name, unit, description) for name, unit, description in COUNTERS
         }
 
     def begin(self, operation: fitzwire.OperationInfo) -> Callable[[BaseException | None], None] | None:
         if operation.background:
-            return None
-        kind = trace.SpanKind.PRODUCER if OPERATION_TYPES.get(operation.name) == "send" else trace.SpanKind.CLIENT
-        span, end = self._start(operation, kind, None, self._operation_duration)
-        if operation.domain == "attachment":  # it can be a step of a send, whose span the headers must carry
-            return end
-        _SENDER.set(span)
+            return lambda error: self._count_messages(operation, operation.messages, error)
+        span, end = self._start(operation, None, Metric.OPERATION_DURATION)
+        if operation.domain != "attachment":  # it can be a step of a send, whose span the headers must carry
+            _SENDER.set(span)
 
-        def end_sender(error: BaseException | None) -> None:
+        def end_operation(error: BaseException | None) -> None:
             if _SENDER.get() is span:
                 _SENDER.set(None)
+            if SPAN_RULES.get(operation.name, _PLAIN).batch:
+                span.set_attribute(Attribute.BATCH_COUNT.value, operation.messages)
+            for link in _links_to(*operation.received_headers):
+                span.add_link(link.context)
+            self._count_messages(operation, operation.messages, error)
             end(error)
 
-        return end_sender
+        return end_operation
 
     def inject(self, headers: dict[str, str]) -> None:
         sender = _SENDER.get()
@@ -74,51 +81,79 @@ class Hooks(fitzwire.Hooks):
     def process(self, process: fitzwire.ProcessInfo) -> Callable[[BaseException | None], None]:
         is_job = process.name == "queue.process"
         sender = propagate.extract(process.headers, context.Context())
-        kind = trace.SpanKind.CONSUMER if is_job else trace.SpanKind.SERVER
-        span, end = self._start(process, kind, sender, self._process_duration)
+        span, end = self._start(process, sender, Metric.PROCESS_DURATION, _links_to(process.headers) if is_job else ())
         if is_job:
             span.set_attribute(Attribute.MESSAGE_ID.value, str(process.message_id))
             span.set_attribute(Attribute.ATTEMPT.value, process.attempt)
         context.attach(trace.set_span_in_context(span, sender))  # until the handler's task ends
-        return end
+
+        def end_handler(error: BaseException | None) -> None:
+            if error is not None:  # the caller of an operation records its own errors
+                span.record_exception(error)
+            self._count_messages(process, 1, error)
+            end(error)
+
+        return end_handler
 
     def event(self, event: fitzwire.FitzEvent) -> None:
-        is_first_session = event.name == "fitz.connected" and event.count == 1
-        if event.name in self._counters and not is_first_session:
-            self._counters[event.name].add(1)
+        metric = _EVENT_COUNTERS.get(event.name)
+        if metric is None or (metric is Metric.RECONNECTS and event.count == 1):  # the first session
+            return
+        amount = (event.count or 0) if metric is Metric.SUBSCRIPTION_DROPPED else 1
+        self._counters[metric].add(amount, {Attribute.SYSTEM.value: SYSTEM})
+
+    def _count_messages(
+        self, info: fitzwire.OperationInfo | fitzwire.ProcessInfo, messages: int, error: BaseException | None
+    ) -> None:
+        """Adds the messages of an operation or a handler to its counter, if it has one."""
+        counter = SPAN_RULES.get(info.name, _PLAIN).counter
+        if counter and messages > 0:
+            self._counters[counter].add(messages, _shared_attributes(info.name, info.server) | _failure(error))
 
     def _start(
         self,
         info: fitzwire.OperationInfo | fitzwire.ProcessInfo,
-        kind: trace.SpanKind,
         parent: context.Context | None,
-        duration: metrics.Histogram,
+        histogram: Metric,
+        links: Sequence[trace.Link] = (),
     ) -> tuple[trace.Span, Callable[[BaseException | None], None]]:
-        """Starts a span, and returns it with the function that ends it and records its duration."""
-        shared = _shared_attributes(info.name, info.server)
+        """Starts a span, and returns it with the function that ends it and records its duration in a histogram."""
+        rule, shared = SPAN_RULES.get(info.name, _PLAIN), _shared_attributes(info.name, info.server)
+        name = f"{SYSTEM}.{info.name} {info.route}" if rule.route_in_name and info.route else f"{SYSTEM}.{info.name}"
         destination = {Attribute.DESTINATION.value: info.route} if info.route else {}
-        span = self._tracer.start_span(f"{SYSTEM}.{info.name}", parent, kind, shared | destination)
+        span = self._tracer.start_span(name, parent, trace.SpanKind[rule.kind.upper()], shared | destination, links)
         began = time.perf_counter()
 
         def end(error: BaseException | None) -> None:
-            if error is not None:
-                code = error.code if isinstance(error, fitzwire.FitzError) else type(error).__qualname__
-                shared[Attribute.ERROR_TYPE.value] = code
-                span.set_attribute(Attribute.ERROR_TYPE.value, code)
+            failure = _failure(error)
+            if failure:
+                span.set_attributes(failure)
                 span.set_status(trace.StatusCode.ERROR)
-                if isinstance(info, fitzwire.ProcessInfo):  # the caller of an operation records its own errors
-                    span.record_exception(error)
             span.end()
-            duration.record(time.perf_counter() - began, shared)
+            self._histograms[histogram].record(time.perf_counter() - began, shared | failure)
 
         return span, end
+
+
+def _links_to(*messages: Mapping[str, str]) -> list[trace.Link]:
+    """Returns a link to the sender of each message whose headers have a trace context."""
+    senders = (trace.get_current_span(propagate.extract(headers, context.Context())) for headers in messages)
+    return [trace.Link(sender.get_span_context()) for sender in senders if sender.get_span_context().is_valid]
+
+
+def _failure(error: BaseException | None) -> dict[str, str | int]:
+    """Returns the attribute that names an error, if there is one."""
+    if error is None:
+        return {}
+    name = error.code if isinstance(error, fitzwire.FitzError) else type(error).__qualname__
+    return {Attribute.ERROR_TYPE.value: name}
 
 
 def _shared_attributes(operation: str, server: str) -> dict[str, str | int]:
     """Returns the attributes that spans and metrics share. A cluster is named by its first address."""
     shared: dict[str, str | int] = {Attribute.SYSTEM.value: SYSTEM, Attribute.OPERATION.value: operation}
-    if operation in OPERATION_TYPES:
-        shared[Attribute.OPERATION_TYPE.value] = OPERATION_TYPES[operation]
+    if operation_type := SPAN_RULES.get(operation, _PLAIN).type:
+        shared[Attribute.OPERATION_TYPE.value] = operation_type
     address = server.partition(",")[0]
     host, _, port = address.rpartition(":")
     if host and port.isdecimal():

@@ -257,6 +257,7 @@ impl Engine {
         self.set_status(ConnState::Ready, None);
         self.current.send_replace(Some(Arc::clone(session)));
         event(name::CONNECTED, "", sessions, None);
+        self.event_counter().add(name::CONNECTED, sessions);
     }
 
     /// Opens a session after a failure, however many attempts it takes.

@@ -23,5 +23,6 @@ pub mod clients;
 #[cfg(feature = "test-util")]
 pub mod calls;
 pub mod names;
+pub mod conventions;
 pub mod registry;
 pub mod routes;

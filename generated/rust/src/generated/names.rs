@@ -283,7 +283,7 @@ pub mod event {
 
 /// Names of attributes of spans and metrics. Routes are for spans and logs only, tokens for nothing.
 pub mod attribute {
-    /// The system above.
+    /// The name of the messaging system.
     pub const SYSTEM: &str = "messaging.system";
     /// Name of the operation.
     pub const OPERATION: &str = "messaging.operation.name";
@@ -295,11 +295,13 @@ pub mod attribute {
     pub const MESSAGE_ID: &str = "messaging.message.id";
     /// The job's attempt, from 1, in spans only.
     pub const ATTEMPT: &str = "messaging.fitz.message.attempt";
+    /// How many messages a batch operation sent or received, in spans only.
+    pub const BATCH_COUNT: &str = "messaging.batch.message_count";
     /// Host of the broker.
     pub const SERVER_ADDRESS: &str = "server.address";
     /// Port of the broker.
     pub const SERVER_PORT: &str = "server.port";
-    /// Code of the error that the operation ended with, left out when it succeeded.
+    /// After a failure, the error's code, or its type if it has no code.
     pub const ERROR_TYPE: &str = "error.type";
 }
 
@@ -309,6 +311,10 @@ pub mod metric {
     pub const OPERATION_DURATION: &str = "messaging.client.operation.duration";
     /// Time of a handler.
     pub const PROCESS_DURATION: &str = "messaging.process.duration";
+    /// Messages that the program tried to send.
+    pub const SENT_MESSAGES: &str = "messaging.client.sent.messages";
+    /// Jobs and records that were delivered to the program.
+    pub const CONSUMED_MESSAGES: &str = "messaging.client.consumed.messages";
     /// 1 for the client's current state, 0 for the others.
     pub const CONNECTION_STATE: &str = "fitz.connection.state";
     /// Sessions that were opened after the first one.
@@ -327,23 +333,4 @@ pub mod metric {
     pub const OBSERVER_STALENESS: &str = "fitz.observer.staleness";
     /// Complete listings of observers.
     pub const OBSERVER_PASSES: &str = "fitz.observer.passes";
-}
-
-/// Returns the value of the attribute OPERATION_TYPE, if the operation moves messages.
-pub fn operation_type(operation: &str) -> Option<&'static str> {
-    match operation {
-        "queue.send" => Some("send"),
-        "queue.send_many" => Some("send"),
-        "queue.submit" => Some("send"),
-        "queue.submit_many" => Some("send"),
-        "queue.outbox" => Some("send"),
-        "stream.append" => Some("send"),
-        "notice.publish" => Some("send"),
-        "queue.receive" => Some("receive"),
-        "stream.read" => Some("receive"),
-        "queue.process" => Some("process"),
-        "queue.complete" => Some("settle"),
-        "queue.settle" => Some("settle"),
-        _ => None,
-    }
 }

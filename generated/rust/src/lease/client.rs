@@ -16,6 +16,7 @@ use crate::base::telemetry::event;
 use crate::core::engine::Open;
 use crate::core::options::{check_owner, check_seconds, check_ttl, options};
 use crate::core::registration::Watcher;
+use crate::core::spans::EventCounter;
 use crate::core::subscription::SubscribeOptions;
 use crate::generated::defaults::ACQUIRE_WAIT;
 use crate::generated::errors::Code;
@@ -159,7 +160,8 @@ impl LeaseClient {
                 LeaseSubscribeRequest::check(selector).map_err(invalid)?;
                 let request = LeaseSubscribeRequest { selector: selector.to_owned(), ..Default::default() };
                 loop {
-                    let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
+                    let counter = engine.event_counter();
+                    let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone(), counter });
                     match engine.ready(0, Duration::ZERO).await?.watch(&request, source).await {
                         Ok(watching) => return Ok(Updates::new(&changes, Some(Box::new((watching, self.0.clone()))))),
                         Err(error) if error.is_unsent() => {}
@@ -194,6 +196,7 @@ impl Drop for Scope {
 struct Source {
     selector: String,
     changes: Queue<Result<LeaseChange, Error>>,
+    counter: EventCounter,
 }
 
 impl Watcher for Source {
@@ -210,6 +213,7 @@ impl Watcher for Source {
     fn ended(&self, lost: Error) {
         self.changes.end(Some(Err(lost.clone())));
         event(name::SUBSCRIPTION_LOST, &self.selector, lost.dropped(), Some(&lost));
+        self.counter.add(name::SUBSCRIPTION_LOST, lost.dropped());
     }
 
     fn unread(&self) -> usize {

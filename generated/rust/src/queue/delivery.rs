@@ -5,6 +5,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tracing::Span;
+
 use super::client::QueueClient;
 use super::message::{Holder, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
 use super::stale::StaleMessages;
@@ -99,8 +101,17 @@ pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> 
         };
         Ok(std::mem::take(&mut unseen.deliveries).into_iter().map(delivery).collect())
     };
+    let count = |span: &Span, taken: Option<&Vec<Delivery>>| {
+        // A consumer's jobs are counted by their handlers.
+        let Some(taken) = taken.filter(|_| !request.settles) else { return 0 };
+        let headers = taken.iter().map(|one| {
+            one.details.headers.iter().flatten().map(|header| (header.key.clone(), header.value.clone())).collect()
+        });
+        session.engine.link_senders(span, headers);
+        taken.len()
+    };
     // The box keeps the futures of callers small.
-    session.engine.operation(operation::QUEUE_RECEIVE, &request.selector, Box::pin(run)).await
+    session.engine.moving(operation::QUEUE_RECEIVE, &request.selector, count, Box::pin(run)).await
 }
 
 fn with_files(reply: QueueTakeReply) -> Vec<(QueueDelivery, Files)> {

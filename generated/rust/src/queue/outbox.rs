@@ -203,7 +203,7 @@ impl Outbox {
             let mut message = Some(shared.message(entry)?);
             shared.until(|ledger| shared.add(ledger, &mut message)).await
         };
-        shared.engine.operation(operation::QUEUE_OUTBOX, &shared.route, run).await
+        shared.engine.moving(operation::QUEUE_OUTBOX, &shared.route, |_, _| 1, run).await
     }
 
     /// Returns when the message with a number has reached a level.

@@ -19,17 +19,27 @@ use crate::transfer::packing::{Packable, Prepared};
 /// The request of `send`, `submit`, `send_many` or `submit_many`.
 pub(crate) trait Enqueue: Packable + Carrier {
     fn has_key(&self) -> bool;
+
+    fn messages(&self) -> usize;
 }
 
 impl Enqueue for QueueEnqueueRequest {
     fn has_key(&self) -> bool {
         self.key.is_some()
     }
+
+    fn messages(&self) -> usize {
+        1
+    }
 }
 
 impl Enqueue for QueueEnqueueBatchRequest {
     fn has_key(&self) -> bool {
         self.key.is_some()
+    }
+
+    fn messages(&self) -> usize {
+        self.entries.len()
     }
 }
 
@@ -44,9 +54,9 @@ pub(crate) async fn ask_traced<R: Enqueue>(
     mut request: R,
     needs: u64,
 ) -> Result<R::Reply, Error> {
-    let route = request.subject().to_owned();
+    let (route, messages) = (request.subject().to_owned(), request.messages());
     engine
-        .operation(name, &route, async {
+        .moving(name, &route, move |_, _| messages, async {
             R::check(&route).map_err(invalid)?;
             let large = move_out(engine, &mut request)?;
             let mut prepared = prepare(engine, request, large).await?;

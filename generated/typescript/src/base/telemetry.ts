@@ -16,6 +16,13 @@ export interface OperationInfo {
    * sets it, but an operation that a test builds may omit it.
    */
   readonly background?: boolean | undefined;
+  /**
+   * How many messages it has tried to send, or has received for the program. It is set by the time the operation ends.
+   * A consumer's polls report none, because the hook `process` sees each of their jobs.
+   */
+  readonly messages?: number | undefined;
+  /** The headers of each job that `receive` got. It is set by the time the operation ends. */
+  readonly receivedHeaders?: readonly Readonly<Record<string, string>>[] | undefined;
 }
 
 /** The job or call that a handler is about to get. */

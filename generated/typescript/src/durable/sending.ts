@@ -68,6 +68,7 @@ export function askSending<Q extends Sending, A>(
 ): Promise<A> {
   return engine.operation(op, route, async (info) => {
     const made = make();
+    engine.count(info, 'entries' in made ? made.entries.length : 1);
     const plain = !messagesOf(made).some(({ body }) => mayNeedFiles(body, attachment));
     const bulk = messagesOf(made).length > 1 ? bulkOf(op) : undefined;
     const checks = bulk && { checkBulk: (built: Q) => pack(engine, bulk, built) };

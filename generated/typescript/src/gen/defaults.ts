@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0x81560b14e2053e1cn;
+export const specFingerprint = 0x37971dd762fd18c9n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -12,7 +12,8 @@ import (
 func TestExamples(t *testing.T) {
 	for name, want := range map[string]string{
 		"watermill": "invoice for tea\n",
-		"telemetry": "fitz.queue.send (producer), has a parent: false\nfitz.queue.process (consumer), has a parent: true\n",
+		"telemetry": "fitz.queue.send queue://acme/shop/orders (producer), has a parent: false\n" +
+			"fitz.queue.process queue://acme/shop/orders (consumer), has a parent: true\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(fitz.EnvURL, adaptertest.StartFitzd(t).URL)

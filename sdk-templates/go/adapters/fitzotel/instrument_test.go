@@ -69,7 +69,7 @@ func (r recorder) paths() (paths []string) {
 		for span = byID[span.Parent().SpanID()]; span != nil; span = byID[span.Parent().SpanID()] {
 			path = span.Name() + " > " + path
 		}
-		paths = append(paths, strings.ReplaceAll(path, "fitz.", ""))
+		paths = append(paths, strings.NewReplacer("fitz.", "", "queue://acme/shop/", "").Replace(path))
 	}
 	slices.Sort(paths)
 	return paths
@@ -83,7 +83,9 @@ func (r recorder) counts(t *testing.T) map[string]int64 {
 	for _, m := range all.ScopeMetrics[0].Metrics {
 		switch data := m.Data.(type) {
 		case metricdata.Sum[int64]:
-			counts[m.Name] = data.DataPoints[0].Value
+			for _, point := range data.DataPoints {
+				counts[m.Name] += point.Value
+			}
 		case metricdata.Histogram[float64]:
 			for _, point := range data.DataPoints {
 				counts[m.Name+" "+point.Attributes.Encoded(attribute.DefaultEncoder())] = int64(point.Count)
@@ -148,17 +150,18 @@ func TestOneTraceRunsThroughARetryACallAndAStream(t *testing.T) {
 		send(ctx, t, producer)
 		checkout.End()
 		passTime(time.Minute)
-		const job, call = "checkout > queue.send > queue.process", "checkout > queue.send > queue.process > rpc.call"
+		const job = "checkout > queue.send orders > queue.process orders"
+		const call = job + " > rpc.call"
 		want := []string{
 			"checkout (internal)",
-			"checkout > queue.send (producer)",
+			"checkout > queue.send orders (producer)",
 			job + " (consumer)",
 			job + " (consumer)",
 			call + " (client)",
 			call + " > rpc.process (server)",
 			call + " > rpc.process > stream.append (producer)",
-			call + " > rpc.process > stream.append > queue.process (consumer)",
-			call + " > rpc.process > stream.append > queue.process > invoice (internal)",
+			call + " > rpc.process > stream.append > queue.process invoices (consumer)",
+			call + " > rpc.process > stream.append > queue.process invoices > invoice (internal)",
 		}
 		if got := r.paths(); !slices.Equal(got, want) {
 			t.Errorf("got\n%s", strings.Join(got, "\n"))
@@ -223,6 +226,8 @@ func TestAttributesFollowTheMessagingConventions(t *testing.T) {
 			"messaging.client.operation.duration " + called + common:  1,
 			"messaging.process.duration " + failed + process + common: 1,
 			"messaging.process.duration " + process + common:          1,
+			"messaging.client.sent.messages":                          1,
+			"messaging.client.consumed.messages":                      2,
 		}
 		if got := r.counts(t); !maps.Equal(got, want) {
 			t.Errorf("got  %v\nwant %v", got, want)
@@ -290,7 +295,8 @@ func TestOwnHooksWorkAlongsideInEitherOrder(t *testing.T) {
 			if want := []string{fitz.EventConnected, "queue.send", "acme", "queue.process"}; !slices.Equal(got, want) {
 				t.Errorf("the hooks saw %q", got)
 			}
-			if got := r.paths(); !slices.Equal(got, []string{"queue.send (producer)", "queue.send > queue.process (consumer)"}) {
+			want := []string{"queue.send orders (producer)", "queue.send orders > queue.process orders (consumer)"}
+			if got := r.paths(); !slices.Equal(got, want) {
 				t.Errorf("spans %q", got)
 			}
 		})

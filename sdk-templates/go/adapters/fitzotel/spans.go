@@ -16,68 +16,94 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitzotel/conventions"
 )
 
-// Values of the attribute for an operation's type.
-const (
-	typeSend    = "send"
-	typeProcess = "process"
-)
-
-// begin starts the span of an operation that the program has called.
-func (i *instrumentation) begin(ctx context.Context, op fitz.Operation) (context.Context, func(error)) {
-	if op.Background {
-		return ctx, func(error) {}
-	}
-	kind := trace.SpanKindClient
-	if op.Type == typeSend {
-		kind = trace.SpanKindProducer
-	}
-	return i.start(ctx, op, kind, i.operationDuration)
+var kinds = map[string]trace.SpanKind{
+	"": trace.SpanKindClient, "client": trace.SpanKindClient, "server": trace.SpanKindServer,
+	"producer": trace.SpanKindProducer, "consumer": trace.SpanKindConsumer,
 }
 
-// process starts the span of a handler, as a child of the sender's span.
+// begin starts the span of an operation that the program has called. Of the SDK's own it only counts the messages.
+func (i *instrumentation) begin(ctx context.Context, op fitz.Operation) (context.Context, func(error)) {
+	if op.Background {
+		return ctx, func(err error) { i.countMessages(ctx, op, op.Messages(), err) }
+	}
+	ctx, span, end := i.start(ctx, op, fitz.MetricOperationDuration)
+	return ctx, func(err error) {
+		if conventions.Spans[op.Name].Batch {
+			span.SetAttributes(attribute.Int(fitz.AttributeBatchCount, op.Messages()))
+		}
+		for _, headers := range op.ReceivedHeaders() {
+			if link := i.linkTo(headers); link.SpanContext.IsValid() {
+				span.AddLink(link)
+			}
+		}
+		i.countMessages(ctx, op, op.Messages(), err)
+		end(err)
+	}
+}
+
+// process starts the span of a handler, as a child of the sender's span. A job's span also links to it.
 func (i *instrumentation) process(ctx context.Context, info fitz.ProcessInfo) (context.Context, func(error)) {
 	ctx = i.currentPropagator().Extract(ctx, propagation.MapCarrier(info.Headers))
 	op := fitz.Operation{Name: info.Name, Route: info.Route, Server: info.Server}
-	if info.Name != fitz.OpQueueProcess {
-		return i.start(ctx, op, trace.SpanKindServer, i.processDuration)
+	var options []trace.SpanStartOption
+	if info.Name == fitz.OpQueueProcess {
+		options = append(options, trace.WithAttributes(
+			attribute.String(fitz.AttributeMessageID, strconv.FormatUint(info.MessageID, 10)),
+			attribute.Int64(fitz.AttributeAttempt, int64(info.Attempt))))
+		if link := i.linkTo(info.Headers); link.SpanContext.IsValid() {
+			options = append(options, trace.WithLinks(link))
+		}
 	}
-	op.Type = typeProcess
-	return i.start(ctx, op, trace.SpanKindConsumer, i.processDuration,
-		attribute.String(fitz.AttributeMessageID, strconv.FormatUint(info.MessageID, 10)),
-		attribute.Int64(fitz.AttributeAttempt, int64(info.Attempt)))
+	ctx, _, end := i.start(ctx, op, fitz.MetricProcessDuration, options...)
+	return ctx, func(err error) {
+		i.countMessages(ctx, op, 1, err)
+		end(err)
+	}
 }
 
-// start starts a span, and returns the function that ends it and records its duration. The route and the details are
-// only in the span, because a metric would have a series for each.
+// linkTo returns a link to the span that sent these headers. It is invalid if they have no trace context.
+func (i *instrumentation) linkTo(headers map[string]string) trace.Link {
+	return trace.LinkFromContext(i.currentPropagator().Extract(context.Background(), propagation.MapCarrier(headers)))
+}
+
+// start starts a span, and returns it with the function that ends it and records its duration in a histogram. The route
+// is only in the span, because a metric would have a series for each.
 func (i *instrumentation) start(
-	ctx context.Context, op fitz.Operation, kind trace.SpanKind, duration metric.Float64Histogram, details ...attribute.KeyValue,
-) (context.Context, func(error)) {
-	labels, began := labelsOf(op), time.Now()
-	if op.Route != "" {
-		details = append(details, attribute.String(fitz.AttributeDestination, op.Route))
+	ctx context.Context, op fitz.Operation, histogram string, options ...trace.SpanStartOption,
+) (context.Context, trace.Span, func(error)) {
+	rule, name := conventions.Spans[op.Name], fitz.SpanPrefix+op.Name
+	attributes, began := labelsOf(op, nil), time.Now()
+	if route := strings.ToValidUTF8(op.Route, "\uFFFD"); route != "" {
+		attributes = append(attributes, attribute.String(fitz.AttributeDestination, route))
+		if rule.RouteInName {
+			name += " " + route
+		}
 	}
-	ctx, span := i.tracer.Start(ctx, fitz.SpanPrefix+op.Name,
-		trace.WithSpanKind(kind), trace.WithAttributes(labels...), trace.WithAttributes(details...))
-	return ctx, func(err error) {
+	options = append(options, trace.WithSpanKind(kinds[rule.Kind]), trace.WithAttributes(attributes...))
+	ctx, span := i.tracer.Start(ctx, name, options...)
+	return ctx, span, func(err error) {
 		if err != nil {
-			failure := attribute.String(fitz.AttributeErrorType, errorType(err))
-			labels = append(labels, failure)
-			span.SetAttributes(failure)
+			span.SetAttributes(attribute.String(fitz.AttributeErrorType, errorType(err)))
 			// Sprint survives a nil pointer, and exporters reject a batch with invalid UTF-8.
 			span.SetStatus(codes.Error, strings.ToValidUTF8(fmt.Sprint(err), "\uFFFD"))
 		}
 		span.End()
-		duration.Record(context.WithoutCancel(ctx), time.Since(began).Seconds(), metric.WithAttributes(labels...))
+		labels := metric.WithAttributes(labelsOf(op, err)...)
+		i.histograms[histogram].Record(context.WithoutCancel(ctx), time.Since(began).Seconds(), labels)
 	}
 }
 
-// labelsOf returns the attributes that a span shares with its metric.
-func labelsOf(op fitz.Operation) []attribute.KeyValue {
+// labelsOf returns the attributes that a span shares with its metrics.
+func labelsOf(op fitz.Operation, failure error) []attribute.KeyValue {
 	labels := []attribute.KeyValue{system, attribute.String(fitz.AttributeOperation, op.Name)}
-	if op.Type != "" {
-		labels = append(labels, attribute.String(fitz.AttributeOperationType, op.Type))
+	if rule := conventions.Spans[op.Name]; rule.Type != "" {
+		labels = append(labels, attribute.String(fitz.AttributeOperationType, rule.Type))
+	}
+	if failure != nil {
+		labels = append(labels, attribute.String(fitz.AttributeErrorType, errorType(failure)))
 	}
 	first, _, _ := strings.Cut(op.Server, ",") // of a cluster's addresses
 	host, digits, _ := net.SplitHostPort(first)

@@ -17,7 +17,7 @@ use crate::values::{
     observer_status, read_vector, snapshot, status, whole_ms,
 };
 use crate::workers::Handlers;
-use crate::{attachments, commits, kv, logs, named, outboxes, queues, schedules, telemetry};
+use crate::{attachments, commits, kv, logs, named, outboxes, queues, recorder, schedules, telemetry};
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -53,6 +53,7 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Ok(Value::Null)
         }
         "method.call" => named::call_method(call).await,
+        "telemetry.read" => Ok(recorder::read()),
         "commit.apply" => commits::apply(call).await,
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
         _ if NAMED_SUBSCRIPTIONS.contains(&command) => named::subscribe(command, call).await,

@@ -12,6 +12,7 @@ mod logs;
 mod named;
 mod outboxes;
 mod queues;
+mod recorder;
 mod schedules;
 mod streams;
 mod telemetry;

@@ -12,11 +12,12 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 use crate::call::Call;
 use crate::driver::lock;
+use crate::recorder;
 
 /// The commands that have asked for events, by their client's quoted owner id. A process has only one subscriber.
 static CLIENTS: Mutex<BTreeMap<String, Call>> = Mutex::new(BTreeMap::new());
 
-/// Applies the arguments `headers` and `events` of `client.connect`.
+/// Applies the arguments `headers`, `events` and `opentelemetry` of `client.connect`.
 pub fn apply(call: &Call, mut options: ConnectOptions) -> ConnectOptions {
     static SUBSCRIBED: Once = Once::new();
     if let Some(headers @ Value::Object(names)) = call.args.get("headers") {
@@ -24,11 +25,16 @@ pub fn apply(call: &Call, mut options: ConnectOptions) -> ConnectOptions {
         let headers: Vec<_> = names.keys().map(|name| (name.clone(), values.word(name))).collect();
         options = options.inject(move || headers.clone());
     }
-    if call.flag("events") {
+    if call.flag("events") || call.flag("opentelemetry") {
         SUBSCRIBED.call_once(|| {
-            let subscriber = tracing_subscriber::registry().with(Events);
+            let subscriber = tracing_subscriber::registry().with(recorder::install()).with(Events);
             tracing::subscriber::set_global_default(subscriber).expect("it is the first");
         });
+    }
+    if call.flag("opentelemetry") {
+        options = options.opentelemetry();
+    }
+    if call.flag("events") {
         let owner = call.text("owner_id").unwrap_or_else(|| format!("driver-{}-{}", std::process::id(), call.name));
         lock(&CLIENTS).insert(format!("{owner:?}"), call.clone());
         options = options.owner_id(owner);

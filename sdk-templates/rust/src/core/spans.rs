@@ -1,15 +1,18 @@
 //! The spans of operations and handlers, with OpenTelemetry's messaging conventions.
 
+use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::time::Duration;
 
-use tracing::{Level, Span, field};
+use tracing::{Instrument, Level, Span, field};
 
 use super::engine::Engine;
 use super::options::Headers;
 use crate::base::error::Error;
 use crate::base::telemetry::TARGET;
-use crate::generated::names::{TELEMETRY_SYSTEM, attribute, operation, operation_type};
+use crate::generated::conventions::span_rule;
+use crate::generated::names::{TELEMETRY_SYSTEM, attribute, operation};
 
 tokio::task_local! {
     static BACKGROUND: bool;
@@ -43,8 +46,38 @@ pub(crate) trait Instrumentation: Send + Sync {
     /// Makes a handler's span, which has not been entered, a child of the span that sent these headers.
     fn continue_trace(&self, span: &Span, headers: &Headers);
 
-    /// Records how long an operation or a handler took, with the broker's host and port.
-    fn measure(&self, name: &'static str, server: (&str, Option<i64>), time: Duration, error: Option<&'static str>);
+    /// Links a span to the span that sent these headers.
+    fn link(&self, span: &Span, headers: &Headers);
+
+    /// Records the metrics of an operation or a handler that has ended.
+    fn measure(&self, ended: &Ended<'_>);
+
+    /// Adds an event to its counter, if it has one.
+    fn count_event(&self, name: &'static str, count: u64);
+}
+
+/// An operation or a handler that has ended.
+#[cfg_attr(not(feature = "opentelemetry"), allow(dead_code))]
+pub(crate) struct Ended<'a> {
+    pub name: &'static str,
+    /// The broker's host and port.
+    pub server: (&'a str, Option<i64>),
+    /// None for background work.
+    pub time: Option<Duration>,
+    pub messages: usize,
+    pub error: Option<&'static str>,
+}
+
+/// Counts the events of a client, if it is instrumented.
+pub(crate) struct EventCounter(Option<Arc<dyn Instrumentation>>);
+
+impl EventCounter {
+    /// Takes the name and the count of an event. A meter that panics must not end a task of the client.
+    pub fn add(&self, name: &'static str, count: u64) {
+        if let Some(instrumentation) = &self.0 {
+            let _ = catch_unwind(AssertUnwindSafe(|| instrumentation.count_event(name, count)));
+        }
+    }
 }
 
 /// An operation or a handler that has begun.
@@ -56,12 +89,39 @@ pub(crate) struct Traced {
 }
 
 impl Engine {
+    pub fn event_counter(&self) -> EventCounter {
+        EventCounter(self.options.instrumentation.clone())
+    }
+
     /// Begins an operation's span, unless it is background work.
     pub fn begin_operation(&self, name: &'static str, route: &str) -> Traced {
         if is_background() {
             return Traced { span: Span::none(), name, began: None };
         }
         self.traced(name, self.span(name, route, None))
+    }
+
+    /// As [`operation`](Self::operation), for one that moves messages. `count` gets its span and any result, and
+    /// returns how many messages it has tried to send, or has received for the program.
+    pub async fn moving<T>(
+        &self,
+        name: &'static str,
+        route: &str,
+        count: impl FnOnce(&Span, Option<&T>) -> usize,
+        run: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        let traced = self.begin_operation(name, route);
+        let result = run.instrument(traced.span.clone()).await.map_err(|error| error.named(name, route));
+        let messages = count(&traced.span, result.as_ref().ok());
+        self.end_moving(&traced, messages, result.as_ref().err().map(|error| error.code().as_str()));
+        result
+    }
+
+    /// Links a span to the senders of messages with these headers, which are read only if the client is instrumented.
+    pub fn link_senders(&self, span: &Span, messages: impl Iterator<Item = Headers>) {
+        if let Some(instrumentation) = &self.options.instrumentation {
+            let _ = catch_unwind(AssertUnwindSafe(|| messages.for_each(|one| instrumentation.link(span, &one))));
+        }
     }
 
     /// Begins the span of a handler, which for a job has its id and attempt. A hook or subscriber that panics must not
@@ -74,6 +134,9 @@ impl Engine {
             let span = self.span(name, route, job);
             if let Some(instrumentation) = &self.options.instrumentation {
                 instrumentation.continue_trace(&span, headers);
+                if job.is_some() {
+                    instrumentation.link(&span, headers);
+                }
             }
             span
         };
@@ -82,12 +145,20 @@ impl Engine {
 
     /// Records the duration and, after a failure, the `error.type`. The span closes when it is dropped.
     pub fn end_span(&self, traced: &Traced, error: Option<&'static str>) {
+        self.end_moving(traced, usize::from(traced.name == operation::QUEUE_PROCESS), error);
+    }
+
+    fn end_moving(&self, traced: &Traced, messages: usize, error: Option<&'static str>) {
         let _ = catch_unwind(AssertUnwindSafe(|| {
             if error.is_some() {
                 traced.span.record(attribute::ERROR_TYPE, error).record("otel.status_code", "ERROR");
             }
-            if let (Some(instrumentation), Some(began)) = (&self.options.instrumentation, traced.began) {
-                instrumentation.measure(traced.name, self.server(), self.clock().now().saturating_sub(began), error);
+            if !traced.span.is_disabled() && span_rule(traced.name).batch {
+                traced.span.record(attribute::BATCH_COUNT, i64::try_from(messages).unwrap_or(i64::MAX));
+            }
+            if let Some(instrumentation) = &self.options.instrumentation {
+                let time = traced.began.map(|began| self.clock().now().saturating_sub(began));
+                instrumentation.measure(&Ended { name: traced.name, server: self.server(), time, messages, error });
             }
         }));
     }
@@ -110,16 +181,17 @@ impl Engine {
                     target: TARGET,
                     $level,
                     "fitz",
-                    otel.name = format_args!("{TELEMETRY_SYSTEM}.{name}"),
-                    otel.kind = kind(name),
+                    otel.name = field::display(SpanName { operation: name, route }),
+                    otel.kind = span_rule(name).kind,
                     { attribute::SYSTEM } = TELEMETRY_SYSTEM,
                     { attribute::OPERATION } = name,
-                    { attribute::OPERATION_TYPE } = operation_type(name),
+                    { attribute::OPERATION_TYPE } = span_rule(name).operation_type,
                     { attribute::DESTINATION } = (!route.is_empty() && name != operation::CONNECT).then_some(route),
                     { attribute::MESSAGE_ID } = job.map(|(id, _)| field::display(id)),
                     { attribute::ATTEMPT } = job.map(|(_, attempt)| i64::from(attempt)),
                     { attribute::SERVER_ADDRESS } = self.server().0,
                     { attribute::SERVER_PORT } = self.server().1,
+                    { attribute::BATCH_COUNT } = field::Empty,
                     { attribute::ERROR_TYPE } = field::Empty,
                     otel.status_code = field::Empty,
                     fitz.route = route,
@@ -131,11 +203,17 @@ impl Engine {
     }
 }
 
-fn kind(name: &str) -> &'static str {
-    match operation_type(name) {
-        Some("send") => "producer",
-        Some("process") => "consumer",
-        _ if name == operation::RPC_PROCESS => "server",
-        _ => "client",
+struct SpanName<'a> {
+    operation: &'static str,
+    route: &'a str,
+}
+
+impl fmt::Display for SpanName<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{TELEMETRY_SYSTEM}.{}", self.operation)?;
+        if span_rule(self.operation).route_in_name && !self.route.is_empty() {
+            write!(f, " {}", self.route)?;
+        }
+        Ok(())
     }
 }

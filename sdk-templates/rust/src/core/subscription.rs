@@ -14,6 +14,7 @@ use super::engine::{Engine, Open};
 use super::options::{check_range, options};
 use super::registration::{Watcher, Watching};
 use super::session::Session;
+use super::spans::EventCounter;
 use crate::base::channel::{Queue, Updates};
 use crate::base::clock::Once;
 use crate::base::error::{Error, invalid, subscription_lost, violation};
@@ -128,6 +129,7 @@ pub enum SubscriptionEvent<T> {
 pub struct Subscription<T> {
     pattern: String,
     items: Updates<Result<SubscriptionEvent<T>, Error>>,
+    counter: EventCounter,
 }
 
 impl<T> Subscription<T> {
@@ -152,6 +154,7 @@ impl<T> Stream for Subscription<T> {
             // Not earlier, because a gap grows until it is read.
             let lost = subscription_lost(&self.pattern, gap.reason, gap.lost, None);
             event(name::SUBSCRIPTION_LOST, &self.pattern, gap.lost, Some(&lost));
+            self.counter.add(name::SUBSCRIPTION_LOST, gap.lost);
         }
         Poll::Ready(item)
     }
@@ -223,7 +226,7 @@ pub(crate) async fn subscribe_items<R: Subscribe + Send + Sync + 'static, T: Clo
         let (reader, dropped) = oneshot::channel();
         let items = Updates::new(&inbox.items, Some(Box::new((reader, Arc::clone(client)))));
         inbox.start(engine, first, dropped);
-        Ok(Subscription { pattern: pattern.clone(), items })
+        Ok(Subscription { pattern: pattern.clone(), items, counter: engine.event_counter() })
     };
     engine.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
 }

@@ -212,6 +212,9 @@ impl Holding {
         drop(listed);
         let end = tenure.ended().await;
         drop(logged);
+        if end.lost.is_some() {
+            engine.event_counter().add(name::LEASE_LOST, 0);
+        }
         let Some(delay) = end.release else { return Ok(()) };
         engine.clock().at_most(delay, engine.closing.wait()).await;
         self.release().await
@@ -239,7 +242,10 @@ impl Holding {
             let result = tenure.renew(self.ttl(), extend, lost_by).await;
             match &result {
                 _ if tenure.end.happened() => {}
-                Ok(_) => self.report(name::LEASE_RENEWED, "held key was renewed", None),
+                Ok(_) => {
+                    self.report(name::LEASE_RENEWED, "held key was renewed", None);
+                    tenure.engine.event_counter().add(name::LEASE_RENEWED, 0);
+                }
                 Err(error) => self.report(name::LEASE_RENEW_FAILED, "held key was not renewed", Some(error)),
             }
             *lock(&self.failed) = result.err();

@@ -68,6 +68,7 @@ impl Held {
         if end.lost.is_some() {
             // Here it delays no other loss (L-96).
             event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _));
+            self.session.engine.event_counter().add(name::LEASE_LOST, 0);
         }
         let engine = &self.session.engine;
         let result = match end.release {
@@ -117,6 +118,7 @@ impl Held {
             Ok(token) => {
                 self.token.store(*token, Ordering::Relaxed);
                 event(name::LEASE_RENEWED, route, 0, None);
+                self.session.engine.event_counter().add(name::LEASE_RENEWED, 0);
             }
             Err(error) => event(name::LEASE_RENEW_FAILED, route, 0, Some(error)),
         }

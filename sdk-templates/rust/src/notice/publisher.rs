@@ -104,7 +104,7 @@ impl NoticeClient {
     pub async fn publish(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>) -> Result<(), Error> {
         let (route, body, engine) = (route.as_ref(), body.as_ref(), self.0.engine());
         engine
-            .operation(operation::NOTICE_PUBLISH, route, async {
+            .moving(operation::NOTICE_PUBLISH, route, |_, _| 1, async {
                 let message = encode(NoticePublishRequest {
                     route: route.to_owned(),
                     body: body.to_vec(),

@@ -162,7 +162,7 @@ async fn append_at(
     options: WriteOptions,
     records: Vec<StreamNewRecord>,
 ) -> Result<u64, Error> {
-    let engine = streams.0.engine();
+    let (engine, messages) = (streams.0.engine(), records.len());
     let run = async {
         StreamAppendBatchRequest::check(route).map_err(invalid)?;
         if expected.is_some() || records.len() != 1 {
@@ -194,7 +194,8 @@ async fn append_at(
             None => Box::pin(append_in_session(streams, request)).await,
         }
     };
-    engine.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+    // The box keeps the futures of callers small.
+    engine.moving(operation::STREAM_APPEND, route, move |_, _| messages, Box::pin(run)).await
 }
 
 async fn append_in_session(streams: &StreamClient, batch: StreamAppendBatchRequest) -> Result<u64, Error> {

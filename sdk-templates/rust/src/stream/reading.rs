@@ -114,14 +114,15 @@ impl<'a> Reading<'a> {
 
     async fn run(&mut self, progress: &Progress, out: &Output<StreamRecord>) -> Result<(), Error> {
         if let Some(locate) = &self.locate {
-            let start = self.ask(locate, Duration::ZERO).await?;
+            let start = self.ask(locate, Duration::ZERO, |_| 0).await?;
             self.fetch.position = start.position;
             progress.position.store(start.position, Ordering::Relaxed);
             self.identify(start.data_id, progress);
         }
         let mut removals = Removals::new(self.engine, &self.fetch.selector);
         'pages: loop {
-            let page = self.ask(&self.fetch, Duration::from_millis(self.fetch.wait.into())).await?;
+            let wait = Duration::from_millis(self.fetch.wait.into());
+            let page = self.ask(&self.fetch, wait, |page| page.records.len()).await?;
             let more = page.next < page.end.min(self.fetch.until.unwrap_or(u64::MAX));
             let positions = self.positions(&page, more).ok_or_else(|| violation("the page cursor does not advance"))?;
             self.identify(page.data_id, progress);
@@ -151,9 +152,20 @@ impl<'a> Reading<'a> {
         }
     }
 
-    /// Sends a request. A follower retries it for as long as the error is transient.
-    async fn ask<R: Operation>(&self, request: &R, wait: Duration) -> Result<R::Reply, Error> {
-        let ask = || self.engine.ask_as(operation::STREAM_READ, request, wait, 0);
+    /// Sends a request, and counts the records of its reply. A follower retries it while the error is transient.
+    async fn ask<R: Operation>(
+        &self,
+        request: &R,
+        wait: Duration,
+        records: fn(&R::Reply) -> usize,
+    ) -> Result<R::Reply, Error> {
+        let ask = || {
+            let run = async move {
+                R::check(request.subject()).map_err(invalid)?;
+                self.engine.exchange_as(operation::STREAM_READ, request, wait, 0).await
+            };
+            self.engine.moving(operation::STREAM_READ, request.subject(), move |_, reply| reply.map_or(0, records), run)
+        };
         if self.follow { background(self.engine.persist(ask)).await } else { ask().await }
     }
 

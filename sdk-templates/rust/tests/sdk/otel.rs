@@ -144,20 +144,21 @@ async fn one_trace_runs_through_a_retry_a_call_and_a_stream() {
             let error = value(&span.attributes, "error.type");
             let parent = parent.map_or("", |parent| &parent.name);
             format!("{parent} > {} {:?} {kind} {route} {attempt} {error}", span.name, span.span_kind)
+                .replace("queue://a/b/", "")
         };
         let mut described: Vec<_> =
             spans.iter().map(|span| describe(span).split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         described.sort();
         let expected = [
             "> checkout Internal",
-            "checkout > fitz.queue.send Producer send queue://a/b/c",
-            "fitz.queue.process > fitz.rpc.call Client rpc://a/b",
-            "fitz.queue.process > project Internal",
-            "fitz.queue.send > fitz.queue.process Consumer process queue://a/b/c 1 _OTHER",
-            "fitz.queue.send > fitz.queue.process Consumer process queue://a/b/c 2",
+            "checkout > fitz.queue.send c Producer send c",
+            "fitz.queue.process c > fitz.rpc.call Client rpc://a/b",
+            "fitz.queue.process d > project Internal",
+            "fitz.queue.send c > fitz.queue.process c Consumer process c 1 _OTHER",
+            "fitz.queue.send c > fitz.queue.process c Consumer process c 2",
             "fitz.rpc.call > fitz.rpc.process Server rpc://a/b",
             "fitz.rpc.process > fitz.stream.append Producer send stream://a/b/c",
-            "fitz.stream.append > fitz.queue.process Consumer process queue://a/b/d 1",
+            "fitz.stream.append > fitz.queue.process d Consumer process d 1",
         ];
         assert_eq!(described, expected);
         assert!(spans.iter().all(|span| span.span_context.trace_id() == spans[0].span_context.trace_id()));
@@ -206,7 +207,7 @@ async fn polls_and_renewals_make_no_spans() {
 
         let mut names: Vec<_> = SPANS.lock().unwrap().iter().map(|span| span.name.to_string()).collect();
         names.sort();
-        assert_eq!(names, [["fitz.queue.process"; 4], ["fitz.queue.send"; 4]].concat());
+        assert_eq!(names, [["fitz.queue.process queue://a/b/c"; 4], ["fitz.queue.send queue://a/b/c"; 4]].concat());
     })
     .await;
 }

@@ -476,6 +476,12 @@ export class Engine {
     }
   }
 
+  /** Tells the hook how many messages an operation moves, and which jobs it has received. */
+  count(info: OperationInfo, messages: number, jobs?: readonly { headers: Readonly<Record<string, string>> }[]): void {
+    if (this.hooks?.begin === undefined) return;
+    Object.assign(info, { messages }, jobs && { receivedHeaders: jobs.map(({ headers }) => headers) });
+  }
+
   /** Is `operation` for a request that the SDK sends of its own accord. */
   background<T>(op: Named, route: string, run: () => Promise<T>): Promise<T> {
     return this.operation(op, route, run, true);

@@ -56,7 +56,8 @@ export class NoticeClient extends NoticeMethods {
    */
   publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    return this.#engine.operation(noticePublish, route, () => {
+    return this.#engine.operation(noticePublish, route, (info) => {
+      this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });

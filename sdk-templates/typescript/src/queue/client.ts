@@ -55,7 +55,7 @@ export class QueueClient extends QueueMethods {
    */
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
     checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#engine);
-    return this.#engine.operation(queueReceive, selector, async () => {
+    return this.#engine.operation(queueReceive, selector, async (info) => {
       const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
       const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
       checkNumber('count', count, 1, queueBatchMax);
@@ -69,6 +69,7 @@ export class QueueClient extends QueueMethods {
           const wanted = { count, waitMs: Math.min(left, longestWaitMs), reservationMs };
           const taken = await take(session, selector, { ...wanted, settles: false, attachments, signal });
           const { messages } = taken;
+          this.#engine.count(info, messages.length, messages);
           if (messages.some(({ unfetched }) => unfetched)) {
             return await fetchBodies(session, selector, taken, reservationMs, signal);
           }

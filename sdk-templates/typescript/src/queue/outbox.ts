@@ -155,6 +155,7 @@ export class Outbox {
     const signal = signalOf(options, this.#engine);
     const engine = this.#engine;
     return engine.operation(outboxRequest, this.#route, async (info) => {
+      engine.count(info, 1);
       signal?.throwIfAborted();
       this.#checkOpen();
       engine.require(Capability.levels);

@@ -148,6 +148,7 @@ export function append(
 ): Promise<bigint> {
   const { buffered, attachment, signal } = options;
   return engine.operation(streamAppend, route, (info) => {
+    engine.count(info, entries.length);
     const request: StreamAppendBatchRequest = {
       route,
       records: entries.map(newRecordOf),

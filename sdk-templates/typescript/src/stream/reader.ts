@@ -2,6 +2,7 @@ import { codec } from '../base/codec.js';
 import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
 import { stringifiable } from '../base/stringify.js';
+import type { OperationInfo } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import { bigintOf, checked, encodeInstant, optionalBigint } from '../core/method.js';
 import { type CallOptions, checkNumber } from '../core/options.js';
@@ -295,7 +296,14 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     const [engine, selector, position] = [this.#engine, this.#selector, this.#position];
     const request = { ...query, position, until, dataId: this.#dataId, knownEnd: this.#knownEnd };
     const more = this.#follow ? waiting : undefined;
-    const send = () => engine.exchange(fetchPage, request, signal, more);
+    const send = (info: OperationInfo) => {
+      const page = engine.exchange(fetchPage, request, signal, more);
+      if (engine.hooks?.begin === undefined) return page;
+      return page.then((reply) => {
+        engine.count(info, reply.records.length);
+        return reply;
+      });
+    };
     const reply = await engine.operation(fetchPage, selector, send, this.#follow);
     const { next } = reply;
     const end = until !== undefined && until < reply.end ? until : reply.end;

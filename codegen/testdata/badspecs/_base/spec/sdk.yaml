@@ -13,6 +13,8 @@ telemetry:
   system: toy
   operations: {connect: {name: connect, doc: Connect.}}
   attributes: {system: {name: messaging.system, doc: The system.}}
-  metrics: {reconnects: {name: toy.reconnects, kind: counter, unit: "1", doc: Reconnects.}}
+  metrics: {reconnects: {name: toy.reconnects, kind: counter, unit: "1", doc: Reconnects., counts: [send], sdks: [go]}}
   events: {connected: {name: toy.connected, doc: Connected.}}
   operation_types: {send: [connect]}
+  spans: {kinds: {producer: [connect]}, route_in_name: [connect], batches: [connect]}
+  buckets: [0.5, 1]

@@ -15,35 +15,39 @@ internal sealed partial class Telemetry
     /// <summary>The activity whose context goes into the messages that are sent now. Null: nothing is traced.</summary>
     public static Activity? Sender => Source.HasListeners() ? Activity.Current : null;
 
-    /// <summary>Makes a histogram with the conventions' buckets. The default ones are meant for milliseconds.</summary>
-    private static Histogram<double> Seconds(string name) => Meter.CreateHistogram(
-        name,
-        "s",
-        advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
-        });
+    /// <summary>How to find the messages in an operation's result, and the headers of each job among them.</summary>
+    public sealed record Received<T>(
+        Func<T, int> Count, Func<T, IEnumerable<IReadOnlyDictionary<string, string>>>? Headers = null);
 
     /// <summary>
     /// Runs an operation within an activity, and names the operation in its exception. One that begins on the loop is
     /// reported when it has ended, like an event. One in the background, which the SDK sends of its own accord, has no
-    /// activity and no duration.
+    /// activity and no duration. The messages that it sends, or receives for the program, are counted.
     /// </summary>
-    public async Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run, bool background = false)
+    public async Task<T> OperationAsync<T>(
+        string name,
+        string route,
+        Func<Task<T>> run,
+        bool background = false,
+        int sent = 0,
+        Received<T>? received = null)
     {
         if (background) InBackground.Value = true; // until this method returns
-        bool reported = (Source.HasListeners() || Duration.Enabled) && !InBackground.Value;
+        bool traced = (Source.HasListeners() || Duration.Enabled) && !InBackground.Value;
+        bool reported = traced || ((sent > 0 || received is not null) && CounterOf(name) is not null);
         Endpoint server = Server;
         Activity? activity = null;
         Exception? failure = null;
+        T result = default!;
         DateTime start = DateTime.UtcNow;
         long began = Stopwatch.GetTimestamp();
         TimeSpan took = default;
         bool onLoop = Loop.IsCurrent;
-        if (reported && !onLoop) Guard(Begin);
+        if (traced && !onLoop) Guard(Begin);
         try
         {
-            return await run().ConfigureAwait(onLoop);
+            result = await run().ConfigureAwait(onLoop);
+            return result;
         }
         catch (Exception problem)
         {
@@ -63,17 +67,45 @@ internal sealed partial class Telemetry
             TagList tags = Tags(name, server);
             bool hasDestination = !string.IsNullOrEmpty(route) && name != FitzTelemetry.ConnectOperation;
             if (hasDestination) tags.Add(FitzTelemetry.DestinationAttribute, route);
-            bool sends = FitzTelemetry.OperationType(name) == "send";
-            activity = Source.StartActivity(
-                sends ? ActivityKind.Producer : ActivityKind.Client, tags: tags, startTime: start, name: Named(name));
+            activity = Start(name, route, default, tags, startTime: start);
         }
 
         void End()
         {
-            if (onLoop) Guard(Begin);
-            Finish(activity?.SetEndTime(start + took), Duration, took, Tags(name, server), failure);
+            if (traced && onLoop) Guard(Begin);
+            int messages = failure is null && received is not null ? received.Count(result) : sent;
+            if (TelemetryConventions.Of(name).Batch) activity?.SetTag(FitzTelemetry.BatchCountAttribute, messages);
+            if (activity is not null && failure is null && received?.Headers is { } headers)
+            {
+                foreach (ActivityLink link in headers(result).SelectMany(LinksTo)) activity.AddLink(link);
+            }
+            Finish(activity?.SetEndTime(start + took), traced ? Duration : null, took, name, server, messages, failure);
         }
     }
+
+    /// <summary>Starts an activity. Only its display name, which exporters use, may have the route.</summary>
+    private static Activity? Start(
+        string operation,
+        string route,
+        ActivityContext parent,
+        TagList tags,
+        ActivityLink[]? links = null,
+        DateTimeOffset startTime = default)
+    {
+        TelemetryConventions.SpanRule rule = TelemetryConventions.Of(operation);
+        string name = $"{FitzTelemetry.SystemName}.{operation}";
+        Activity? activity = Source.CreateActivity(name, rule.Kind, parent, tags, links);
+        if (activity is null) return null;
+        if (rule.RouteInName && !string.IsNullOrEmpty(route)) activity.DisplayName = $"{name} {route}";
+        if (startTime != default) activity.SetStartTime(startTime.UtcDateTime);
+        return activity.Start();
+    }
+
+    /// <summary>Returns the counter of an operation's messages, if it has one and something listens to it.</summary>
+    private static Counter<long>? CounterOf(string operation) =>
+        TelemetryConventions.Of(operation).Counter is { } name && Counters[name] is { Enabled: true } counter
+            ? counter
+            : null;
 
     /// <summary>A handler that is being measured.</summary>
     public sealed record Handling(string Operation, Endpoint Server, long Began, Activity? Activity);
@@ -90,7 +122,7 @@ internal sealed partial class Telemetry
     private Handling? BeginHandler(
         string operation, string route, IReadOnlyDictionary<string, string> headers, (ulong Id, uint Attempt)? job)
     {
-        return Source.HasListeners() || ProcessDuration.Enabled ? Begin() : null;
+        return Source.HasListeners() || ProcessDuration.Enabled || CounterOf(operation) is not null ? Begin() : null;
 
         Handling Begin()
         {
@@ -105,8 +137,7 @@ internal sealed partial class Telemetry
                     tags.Add(FitzTelemetry.MessageIdAttribute, id.ToString(CultureInfo.InvariantCulture));
                     tags.Add(FitzTelemetry.AttemptAttribute, (long)attempt);
                 }
-                ActivityKind kind = job is null ? ActivityKind.Server : ActivityKind.Consumer;
-                activity = Source.StartActivity(Named(operation), kind, Extract(headers), tags);
+                activity = Start(operation, route, Extract(headers), tags, job is null ? null : LinksTo(headers));
                 foreach ((string key, string? value) in Baggage(headers)) activity?.AddBaggage(key, value);
             });
             return new(operation, server, Stopwatch.GetTimestamp(), activity);
@@ -121,22 +152,39 @@ internal sealed partial class Telemetry
             ended.Activity,
             ProcessDuration,
             Stopwatch.GetElapsedTime(ended.Began),
-            Tags(ended.Operation, ended.Server),
+            ended.Operation,
+            ended.Server,
+            messages: 1,
             error));
     }
 
-    /// <summary>Records a duration while its activity is current, for exemplars, and ends the activity.</summary>
+    /// <summary>Records the metrics while their activity is current, for exemplars, and ends the activity.</summary>
     private static void Finish(
-        Activity? activity, Histogram<double> durations, TimeSpan took, TagList tags, Exception? failure)
+        Activity? activity,
+        Histogram<double>? durations,
+        TimeSpan took,
+        string operation,
+        Endpoint server,
+        int messages,
+        Exception? failure)
     {
+        TagList tags = Tags(operation, server);
         if (failure is not null)
         {
             string type = (failure as FitzException)?.Code ?? failure.GetType().Name;
             tags.Add(FitzTelemetry.ErrorTypeAttribute, type);
             activity?.SetTag(FitzTelemetry.ErrorTypeAttribute, type).SetStatus(ActivityStatusCode.Error);
         }
-        using (activity) durations.Record(took.TotalSeconds, tags);
+        using (activity)
+        {
+            durations?.Record(took.TotalSeconds, tags);
+            if (messages > 0) CounterOf(operation)?.Add(messages, tags);
+        }
     }
+
+    /// <summary>Returns the link to the activity that sent these headers, or none without a trace context.</summary>
+    private static ActivityLink[] LinksTo(IReadOnlyDictionary<string, string> headers) =>
+        Extract(headers) is var sender && sender != default ? [new(sender)] : [];
 
     /// <summary>Returns the sender's context, or the default if the headers have no valid one.</summary>
     private static ActivityContext Extract(IReadOnlyDictionary<string, string> headers)
@@ -154,8 +202,6 @@ internal sealed partial class Telemetry
         values = null;
     }
 
-    private static string Named(string operation) => $"{FitzTelemetry.SystemName}.{operation}";
-
     /// <summary>Returns the attributes that spans and metrics share. A route would make too many time series.</summary>
     private static TagList Tags(string operation, Endpoint server)
     {
@@ -166,7 +212,7 @@ internal sealed partial class Telemetry
             { FitzTelemetry.ServerAddressAttribute, server.Host },
         };
         if (server.Port is { } port) tags.Add(FitzTelemetry.ServerPortAttribute, port);
-        if (FitzTelemetry.OperationType(operation) is { } type) tags.Add(FitzTelemetry.OperationTypeAttribute, type);
+        if (TelemetryConventions.Of(operation).Type is { } type) tags.Add(FitzTelemetry.OperationTypeAttribute, type);
         return tags;
     }
 }

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0x81560b14e2053e1c;
+    public const ulong SpecFingerprint = 0x37971dd762fd18c9;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -9,7 +9,7 @@ public static class FitzTelemetry
     /// <summary>Name of the source of activities, and of the meter.</summary>
     public const string SourceName = "Fitzwire";
 
-    /// <summary>Value of the attribute of the system. The name of an activity is this, a dot and the name of its operation.</summary>
+    /// <summary>Value of the attribute of the system. The name of an activity starts with this, a dot and the name of its operation.</summary>
     public const string SystemName = "fitz";
 
     /// <summary>Open the first session of a client.</summary>
@@ -240,7 +240,7 @@ public static class FitzTelemetry
     /// <summary>Read one page of definitions with their options and state.</summary>
     public const string ScheduleDescribeOperation = "schedule.describe";
 
-    /// <summary>The system above.</summary>
+    /// <summary>The name of the messaging system.</summary>
     public const string SystemAttribute = "messaging.system";
 
     /// <summary>Name of the operation.</summary>
@@ -258,13 +258,16 @@ public static class FitzTelemetry
     /// <summary>The job's attempt, from 1, in spans only.</summary>
     public const string AttemptAttribute = "messaging.fitz.message.attempt";
 
+    /// <summary>How many messages a batch operation sent or received, in spans only.</summary>
+    public const string BatchCountAttribute = "messaging.batch.message_count";
+
     /// <summary>Host of the broker.</summary>
     public const string ServerAddressAttribute = "server.address";
 
     /// <summary>Port of the broker.</summary>
     public const string ServerPortAttribute = "server.port";
 
-    /// <summary>Code of the error that the operation ended with, left out when it succeeded.</summary>
+    /// <summary>After a failure, the error's code, or its type if it has no code.</summary>
     public const string ErrorTypeAttribute = "error.type";
 
     /// <summary>Histogram, unit s: time of an operation.</summary>
@@ -272,6 +275,12 @@ public static class FitzTelemetry
 
     /// <summary>Histogram, unit s: time of a handler.</summary>
     public const string ProcessDurationMetric = "messaging.process.duration";
+
+    /// <summary>Counter, unit {message}: messages that the program tried to send.</summary>
+    public const string SentMessagesMetric = "messaging.client.sent.messages";
+
+    /// <summary>Counter, unit {message}: jobs and records that were delivered to the program.</summary>
+    public const string ConsumedMessagesMetric = "messaging.client.consumed.messages";
 
     /// <summary>Gauge, unit 1: 1 for the client's current state, 0 for the others.</summary>
     public const string ConnectionStateMetric = "fitz.connection.state";
@@ -371,22 +380,4 @@ public static class FitzTelemetry
 
     /// <summary>A JavaScript program passed an option that does not exist.</summary>
     public const string UnknownOptionEvent = "fitz.unknown_option";
-
-    /// <summary>Returns the type of an operation that moves messages, such as send, and otherwise null.</summary>
-    internal static string? OperationType(string operation) => operation switch
-    {
-        "queue.send" => "send",
-        "queue.send_many" => "send",
-        "queue.submit" => "send",
-        "queue.submit_many" => "send",
-        "queue.outbox" => "send",
-        "stream.append" => "send",
-        "notice.publish" => "send",
-        "queue.receive" => "receive",
-        "stream.read" => "receive",
-        "queue.process" => "process",
-        "queue.complete" => "settle",
-        "queue.settle" => "settle",
-        _ => null,
-    };
 }

@@ -46,8 +46,11 @@ public partial class NoticeClient
     /// </remarks>
     public virtual Task PublishAsync(
         string route, ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync(Operations.NoticePublish, route, () =>
-            Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken));
+        Engine.SendingAsync(Operations.NoticePublish.Name, route, messages: 1, () => Engine.Loop.Do(async () =>
+        {
+            await Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken);
+            return true;
+        }));
 
     /// <summary>Publishes a text as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>
     public virtual Task PublishAsync(string route, string body, CancellationToken cancellationToken = default) =>

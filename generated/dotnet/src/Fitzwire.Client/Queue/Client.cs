@@ -100,7 +100,7 @@ public partial class QueueClient
     /// </remarks>
     public virtual Task<IReadOnlyList<QueueMessage>> ReceiveAsync(
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>
-        Engine.OperationAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve, selector, async () =>
+        Engine.ReceivingAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve.Name, selector, ReceivedJobs, async () =>
         {
             for (options ??= new(); ; options = options with { Wait = options.Wait - Receive.LongestWait })
             {
@@ -113,6 +113,9 @@ public partial class QueueClient
                 }
             }
         });
+
+    private static readonly Telemetry.Received<IReadOnlyList<QueueMessage>> ReceivedJobs =
+        new(jobs => jobs.Count, jobs => jobs.Select(job => job.Headers));
 
     private static async Task<Reservation[]> TakeAsync(
         Session session, QueueTakeRequest request, CancellationToken cancellationToken)

@@ -104,7 +104,7 @@ public partial class StreamClient
         {
             return WriteOptions.Misplaced<ulong>(Name, route);
         }
-        return Engine.ScopeAsync(Name, route, async () =>
+        return Engine.SendingAsync(Name, route, entries.Count, async () =>
         {
             StreamAppendBatchRequest plain = await Payloads
                 .UploadLargeBodiesAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)

@@ -160,6 +160,8 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     /// <summary>The records of one reply, the position after them, and the end of the selector's scope.</summary>
     private sealed record Batch(StreamRecord[] Records, IReadOnlyList<StreamFile>? Files, ulong Next, ulong End);
 
+    private static readonly Telemetry.Received<Batch> Page = new(batch => batch.Records.Length);
+
     /// <summary>
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
     /// It is valid as <see cref="ReadOptions.From"/> of the same selector for as long as <see cref="DataId"/> is.
@@ -182,13 +184,13 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         StreamFetchRequest request = Failures.Before(FitzTelemetry.StreamReadOperation, _selector, First);
         if (!_located && (_options.FromEnd || _options.Since is not null))
         {
-            _located = await AskAsync(() => LocateAsync(cancellationToken), cancellationToken)
+            _located = await AskAsync(() => LocateAsync(cancellationToken), received: null, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
         }
         for (; ; )
         {
             request = request with { Position = Position, DataId = DataId, KnownEnd = _knownEnd };
-            Batch batch = await AskAsync(() => FetchAsync(request, cancellationToken), cancellationToken)
+            Batch batch = await AskAsync(() => FetchAsync(request, cancellationToken), Page, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             int yielded = 0;
             for (; yielded < batch.Records.Length; yielded++)
@@ -221,7 +223,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         try
         {
             Task<byte[]> body = AskAsync(
-                () => Download.FetchAsync(Engine, record.Route, large, false, cancellationToken), cancellationToken);
+                () => Download.FetchAsync(Engine, record.Route, large, false, cancellationToken),
+                received: null,
+                cancellationToken);
             return record with { Body = await body.ConfigureAwait(Loop.IsCurrent) };
         }
         catch (FitzException error) when (error.Code == ErrorCodes.AttachmentNotFound && index > 0)
@@ -250,7 +254,8 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     }
 
     /// <summary>Runs a request on the loop. A follower repeats it after transient errors.</summary>
-    private async Task<T> AskAsync<T>(Func<Task<T>> ask, CancellationToken cancellationToken)
+    private async Task<T> AskAsync<T>(
+        Func<Task<T>> ask, Telemetry.Received<T>? received, CancellationToken cancellationToken)
     {
         try
         {
@@ -266,9 +271,8 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             throw error.With(info => info with { Operation = FitzTelemetry.StreamReadOperation });
         }
 
-        Task<T> Once() => _follows
-            ? Engine.BackgroundAsync(FitzTelemetry.StreamReadOperation, _selector, ask)
-            : Engine.OperationAsync(FitzTelemetry.StreamReadOperation, _selector, ask);
+        Task<T> Once() =>
+            Engine.ReceivingAsync(FitzTelemetry.StreamReadOperation, _selector, received, ask, background: _follows);
     }
 
     private async Task<bool> LocateAsync(CancellationToken cancellationToken)

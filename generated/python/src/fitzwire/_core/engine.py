@@ -457,25 +457,26 @@ class Engine:
         if self.life.done():
             raise changed(cast(FitzError, self.closed))
 
-    async def operation(self, op: Named, route: str, run: Coroutine[Any, Any, T]) -> T:
-        with self.operating(op, route):
+    async def operation(self, op: Named, route: str, run: Coroutine[Any, Any, T], sent: int = 0) -> T:
+        with self.operating(op, route, sent=sent):
             return await run
 
     @contextmanager
-    def operating(self, op: Named, route: str, own: bool = True) -> Generator[None]:
-        """Calls the hook around an operation, and names the operation in its error.
+    def operating(self, op: Named, route: str, own: bool = True, sent: int = 0) -> Generator[OperationInfo | None]:
+        """Calls the hook around an operation, and names the operation in its error. Yields what the hook has got.
 
-        A block that is not the SDK's own runs code of the program, whose errors stay as they are.
+        A block that is not the SDK's own runs code of the program, whose errors stay as they are. sent is how many
+        messages the operation sends.
         """
         name = cast(OperationName, op.name)
-        hooks, done = self.options.hooks, None
+        hooks, info, done = self.options.hooks, None, None
         if hooks is not None:
             info = OperationInfo(
-                name=name, domain=op.domain, route=route, server=self.server, background=BACKGROUND.get()
+                name=name, domain=op.domain, route=route, server=self.server, background=BACKGROUND.get(), messages=sent
             )
             done = call_hook(hooks.begin, info)
         try:
-            yield
+            yield info
         except BaseException as error:
             shown = named(name, route, error) if own and isinstance(error, FitzError) else error
             if done is not None:

@@ -4,17 +4,17 @@
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 SYSTEM: Final = "fitz"
-"""Value of the attribute SYSTEM. The name of a span is this, a dot and the name of its operation."""
+"""Value of the attribute SYSTEM. The name of a span starts with this, a dot and the name of its operation."""
 
 
 class Attribute(StrEnum):
     """Names of attributes of spans and metrics. Routes are for spans and logs only, tokens for nothing."""
 
     SYSTEM = "messaging.system"
-    """The system above."""
+    """The name of the messaging system."""
     OPERATION = "messaging.operation.name"
     """Name of the operation."""
     OPERATION_TYPE = "messaging.operation.type"
@@ -25,12 +25,14 @@ class Attribute(StrEnum):
     """The id of the job that a handler has, in spans only."""
     ATTEMPT = "messaging.fitz.message.attempt"
     """The job's attempt, from 1, in spans only."""
+    BATCH_COUNT = "messaging.batch.message_count"
+    """How many messages a batch operation sent or received, in spans only."""
     SERVER_ADDRESS = "server.address"
     """Host of the broker."""
     SERVER_PORT = "server.port"
     """Port of the broker."""
     ERROR_TYPE = "error.type"
-    """Code of the error that the operation ended with, left out when it succeeded."""
+    """After a failure, the error's code, or its type if it has no code."""
 
 
 class Metric(StrEnum):
@@ -40,6 +42,10 @@ class Metric(StrEnum):
     """Histogram, unit s: time of an operation."""
     PROCESS_DURATION = "messaging.process.duration"
     """Histogram, unit s: time of a handler."""
+    SENT_MESSAGES = "messaging.client.sent.messages"
+    """Counter, unit {message}: messages that the program tried to send."""
+    CONSUMED_MESSAGES = "messaging.client.consumed.messages"
+    """Counter, unit {message}: jobs and records that were delivered to the program."""
     CONNECTION_STATE = "fitz.connection.state"
     """Gauge, unit 1: 1 for the client's current state, 0 for the others."""
     RECONNECTS = "fitz.reconnects"
@@ -60,18 +66,49 @@ class Metric(StrEnum):
     """Counter, unit 1: complete listings of observers."""
 
 
-OPERATION_TYPES: Final = {
-    "queue.send": "send",
-    "queue.send_many": "send",
-    "queue.submit": "send",
-    "queue.submit_many": "send",
-    "queue.outbox": "send",
-    "stream.append": "send",
-    "notice.publish": "send",
-    "queue.receive": "receive",
-    "stream.read": "receive",
-    "queue.process": "process",
-    "queue.complete": "settle",
-    "queue.settle": "settle",
+class SpanRule(NamedTuple):
+    """What is recorded of one operation. The defaults describe a plain client span."""
+
+    type: str = ""
+    kind: str = "client"
+    route_in_name: bool = False
+    batch: bool = False
+    counter: str = ""
+    """The metric that adds up its messages, if any."""
+
+
+SPAN_RULES: Final = {
+    "notice.publish": SpanRule("send", "producer", False, False, "messaging.client.sent.messages"),
+    "queue.complete": SpanRule("settle", "client", True, False, ""),
+    "queue.outbox": SpanRule("send", "producer", True, False, "messaging.client.sent.messages"),
+    "queue.process": SpanRule("process", "consumer", True, False, "messaging.client.consumed.messages"),
+    "queue.receive": SpanRule("receive", "client", True, True, "messaging.client.consumed.messages"),
+    "queue.send": SpanRule("send", "producer", True, False, "messaging.client.sent.messages"),
+    "queue.send_many": SpanRule("send", "producer", True, True, "messaging.client.sent.messages"),
+    "queue.settle": SpanRule("settle", "client", True, False, ""),
+    "queue.submit": SpanRule("send", "producer", True, False, "messaging.client.sent.messages"),
+    "queue.submit_many": SpanRule("send", "producer", True, True, "messaging.client.sent.messages"),
+    "rpc.process": SpanRule("", "server", False, False, ""),
+    "stream.append": SpanRule("send", "producer", False, True, "messaging.client.sent.messages"),
+    "stream.read": SpanRule("receive", "client", False, True, "messaging.client.consumed.messages"),
 }
-"""The value of the attribute OPERATION_TYPE for each operation that moves messages."""
+"""The operations that differ from a plain client span."""
+
+HISTOGRAMS: Final = (
+    ("messaging.client.operation.duration", "s", "Time of an operation."),
+    ("messaging.process.duration", "s", "Time of a handler."),
+)
+"""The name, unit and description of each histogram that the SDK emits."""
+
+COUNTERS: Final = (
+    ("messaging.client.sent.messages", "{message}", "Messages that the program tried to send."),
+    ("messaging.client.consumed.messages", "{message}", "Jobs and records that were delivered to the program."),
+    ("fitz.reconnects", "", "Sessions that were opened after the first one."),
+    ("fitz.subscription.dropped", "", "Notifications that subscriptions lost."),
+    ("fitz.lease.renewals", "", "Successful renewals."),
+    ("fitz.lease.lost", "", "Leases that were lost."),
+)
+"""The name, unit and description of each counter that the SDK emits."""
+
+BUCKETS: Final = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10, 30, 60, 300]
+"""The limits of the histograms' buckets, in seconds."""

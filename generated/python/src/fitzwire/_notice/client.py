@@ -29,7 +29,7 @@ class NoticeClient(NoticeMethods):
         is copied, a text as UTF-8. Notices are sent in the order in which their calls begin to run. That of a cancelled
         call may have been sent before, and is never sent later.
         """
-        await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body))
+        await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body), sent=1)
 
     async def flush(self) -> list[NoticeRefusal]:
         """Waits until the broker has taken or refused every notice that was published before.

@@ -14,6 +14,7 @@ from .._base.clock import Clock, Seconds, sleep
 from .._base.error import FitzError
 from .._base.expiry import expiry
 from .._base.failures import violation
+from .._base.telemetry import note_received
 from .._core.method import SECOND_MS
 from .._core.session import Session
 from .._gen import queue as wire
@@ -49,7 +50,7 @@ async def take(session: Session, request: wire.QueueTakeRequest) -> list[Reserve
         with suppress(ValueError):  # an error response
             release(read(RECEIVE.reply.decode(value)))
 
-    with engine.operating(RECEIVE, selector):
+    with engine.operating(RECEIVE, selector) as operation:
         if request.attachments:
             session.require_all(Capability.TRANSFER)
         timeout = request.wait + engine.request_timeout
@@ -60,12 +61,16 @@ async def take(session: Session, request: wire.QueueTakeRequest) -> list[Reserve
             raise mistake
         messages = read(reply)
         try:
-            return [
+            whole = [
                 one for one in messages if one.delivery.body is not None or one.payloads.body or await read_body(one)
             ]
         except BaseException:
             release(messages)
             raise
+        if operation is not None and not request.settles:
+            headers = [{header.key: header.value for header in one.delivery.headers or ()} for one in whole]
+            note_received(operation, len(whole), headers)
+        return whole
 
 
 async def read_body(message: Reserved) -> bool:

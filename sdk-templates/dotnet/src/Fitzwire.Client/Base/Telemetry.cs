@@ -24,13 +24,21 @@ internal sealed partial class Telemetry
 {
     private static readonly ActivitySource Source = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
     private static readonly Meter Meter = new(FitzTelemetry.SourceName, Defaults.SpecVersion);
-    private static readonly Histogram<double> Duration = Seconds(FitzTelemetry.OperationDurationMetric);
-    private static readonly Histogram<double> ProcessDuration = Seconds(FitzTelemetry.ProcessDurationMetric);
-    private static readonly Counter<long> Reconnects = Meter.CreateCounter<long>(FitzTelemetry.ReconnectsMetric);
-    private static readonly Counter<long> Dropped = Meter.CreateCounter<long>(FitzTelemetry.SubscriptionDroppedMetric);
-    private static readonly Counter<long> Renewals = Meter.CreateCounter<long>(FitzTelemetry.LeaseRenewalsMetric);
-    private static readonly Counter<long> Lost = Meter.CreateCounter<long>(FitzTelemetry.LeaseLostMetric);
-    private static readonly Counter<long> Passes = Meter.CreateCounter<long>(FitzTelemetry.ObserverPassesMetric);
+
+    private static readonly Dictionary<string, Histogram<double>> Histograms =
+        TelemetryConventions.Histograms.ToDictionary(
+            one => one.Name,
+            one => Meter.CreateHistogram(
+                one.Name,
+                one.Unit,
+                one.Description,
+                advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = TelemetryConventions.Buckets }));
+
+    private static readonly Dictionary<string, Counter<long>> Counters = TelemetryConventions.Counters.ToDictionary(
+        one => one.Name, one => Meter.CreateCounter<long>(one.Name, one.Unit, one.Description));
+
+    private static readonly Histogram<double> Duration = Histograms[FitzTelemetry.OperationDurationMetric];
+    private static readonly Histogram<double> ProcessDuration = Histograms[FitzTelemetry.ProcessDurationMetric];
 
     private readonly Channel<Action> _reports = Channel.CreateBounded<Action>(
         new BoundedChannelOptions(Bounds.SdkEventsMax) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -51,10 +59,13 @@ internal sealed partial class Telemetry
     /// <summary>Takes note of an event, and never waits.</summary>
     public void Event(FitzEvent happened) => _reports.Writer.TryWrite(() =>
     {
-        if (happened is { Name: FitzTelemetry.ConnectedEvent, Count: > 1 }) Reconnects.Add(1);
-        if (happened.Name == FitzTelemetry.SubscriptionLostEvent) Dropped.Add(happened.Count);
-        if (happened.Name == FitzTelemetry.LeaseRenewedEvent) Renewals.Add(1);
-        if (happened.Name == FitzTelemetry.LeaseLostEvent) Lost.Add(1);
+        if (happened is { Name: FitzTelemetry.ConnectedEvent, Count: > 1 }) Count(FitzTelemetry.ReconnectsMetric);
+        if (happened.Name == FitzTelemetry.SubscriptionLostEvent)
+        {
+            Count(FitzTelemetry.SubscriptionDroppedMetric, happened.Count);
+        }
+        if (happened.Name == FitzTelemetry.LeaseRenewedEvent) Count(FitzTelemetry.LeaseRenewalsMetric);
+        if (happened.Name == FitzTelemetry.LeaseLostEvent) Count(FitzTelemetry.LeaseLostMetric);
         LogLevel level = happened.Name == FitzTelemetry.LeaseLeakedEvent ? LogLevel.Warning : LogLevel.Debug;
         if (_logger is null) return;
         string? key = happened.HeldKey is null ? null : Printable(happened.HeldKey);
@@ -119,7 +130,10 @@ internal sealed partial class Telemetry
         text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? $"\\u{(int)c:x4}" : c.ToString()));
 
     /// <summary>Counts a complete listing of an observer, and never waits.</summary>
-    public void Pass() => _reports.Writer.TryWrite(() => Passes.Add(1));
+    public void Pass() => _reports.Writer.TryWrite(() => Count(FitzTelemetry.ObserverPassesMetric));
+
+    private static void Count(string metric, long amount = 1) => Counters[metric].Add(
+        amount, new KeyValuePair<string, object?>(FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName));
 
     /// <summary>Ends the reports behind the last event.</summary>
     public void Close() => _reports.Writer.TryComplete();

@@ -535,6 +535,11 @@ internal sealed class Engine
     public Task<T> OperationAsync<T>(string name, string route, Func<Task<T>> run) =>
         Telemetry.OperationAsync(name, route, () => Loop.Do(run));
 
+    /// <summary>The same for one that receives messages for the program, perhaps in the background.</summary>
+    public Task<T> ReceivingAsync<T>(
+        string name, string route, Telemetry.Received<T>? received, Func<Task<T>> run, bool background = false) =>
+        Telemetry.OperationAsync(name, route, () => Loop.Do(run), background, received: received);
+
     /// <summary>The same for one without a result.</summary>
     public Task OperationAsync(Operation operation, string route, Func<Task> run) =>
         OperationAsync(operation, route, async () =>
@@ -546,6 +551,10 @@ internal sealed class Engine
     /// <summary>The same for one that runs code of the program, and so not on the loop.</summary>
     public Task<T> ScopeAsync<T>(string name, string route, Func<Task<T>> run) =>
         Telemetry.OperationAsync(name, route, run);
+
+    /// <summary>The same for one that sends a number of messages.</summary>
+    public Task<T> SendingAsync<T>(string name, string route, int messages, Func<Task<T>> run) =>
+        Telemetry.OperationAsync(name, route, run, sent: messages);
 
     /// <summary>Carries out a poll, renewal or other request of the SDK's own, which is not reported.</summary>
     public Task<T> BackgroundAsync<T>(string name, string route, Func<Task<T>> run) =>

@@ -12,7 +12,7 @@ internal static class Sending
         TRequest request,
         Attachment? attachment,
         CancellationToken cancellationToken) =>
-        engine.ScopeAsync(operation.Name, operation.Subject(request), async () =>
+        engine.SendingAsync(operation.Name, operation.Subject(request), MessagesOf(request), async () =>
         {
             if (request is QueueEnqueueBatchRequest { Route: var route })
             {
@@ -28,6 +28,13 @@ internal static class Sending
                 .ConfigureAwait(Loop.IsCurrent);
             return await SendAsync(engine, operation, fitted, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         });
+
+    private static int MessagesOf<TRequest>(TRequest request) => request switch
+    {
+        QueueEnqueueBatchRequest batch => batch.Entries.Count,
+        QueueEnqueueRequest => 1,
+        _ => 0,
+    };
 
     private static Task<TReply> SendAsync<TRequest, TReply>(
         Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>

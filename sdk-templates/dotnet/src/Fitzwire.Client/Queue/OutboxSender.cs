@@ -46,7 +46,7 @@ internal sealed class OutboxSender
         new() { Route = _route, Entries = entries, Key = _batches.Key, Sequence = sequence, Buffered = true };
 
     public Task<ulong> PutAsync(QueueEntry entry, CancellationToken cancellationToken) =>
-        _engine.ScopeAsync(FitzTelemetry.QueueOutboxOperation, _route, () =>
+        _engine.SendingAsync(FitzTelemetry.QueueOutboxOperation, _route, messages: 1, () =>
         {
             Wire.QueueEntry copy = Conversions.Encode(entry, FitzTelemetry.QueueOutboxOperation);
             var traced = Propagation.Traced(copy) as Wire.QueueEntry;

@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from .._gen.names import EventName, OperationName
@@ -19,6 +19,19 @@ class OperationInfo:
     """Host and port of the broker."""
     background: bool = False
     """Whether the SDK sends it of its own accord: a poll, a renewal or a consumer's settlement. It deserves no span."""
+    messages: int = field(default=0, compare=False)
+    """How many messages it has tried to send, or has received for the program. It is set by the time it ends.
+
+    A consumer's polls report none, because the hook `process` sees each of their jobs.
+    """
+    received_headers: Sequence[Mapping[str, str]] = field(default=(), compare=False, repr=False)
+    """The headers of each job that `receive` got. It is set by the time the operation ends."""
+
+
+def note_received(operation: OperationInfo, messages: int, headers: Sequence[Mapping[str, str]] = ()) -> None:
+    """Completes the record that the hook `begin` has got, and which hooks themselves cannot change."""
+    object.__setattr__(operation, "messages", messages)
+    object.__setattr__(operation, "received_headers", headers)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

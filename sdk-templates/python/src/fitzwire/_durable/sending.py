@@ -70,7 +70,8 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
             packed = await pack(engine, cast("RequestDraft[Any]", draft_of(op, request, attachment)), error)
         return await exchange(op, packed)
 
-    with engine.operating(op, request.route):
+    sent = len(request.entries) if isinstance(request, QueueEnqueueBatchRequest) else 1
+    with engine.operating(op, request.route, sent=sent):
         reply = await (send(request) if engine.inject is None else traced(engine, request, send))
         engine.state(Writes).count += 1
         return reply

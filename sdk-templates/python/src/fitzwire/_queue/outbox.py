@@ -110,7 +110,7 @@ class Outbox:
     async def put_entry(self, entry: QueueEntry) -> int:
         """Is `put` for a message with options."""
         engine, sender = self._engine, self._sender
-        with engine.operating(OUTBOX, self._route):
+        with engine.operating(OUTBOX, self._route, sent=1):
             self._check_open()
             engine.require(Capability.LEVELS)
             message = self._prepare(entry)

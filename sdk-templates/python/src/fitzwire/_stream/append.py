@@ -82,7 +82,7 @@ async def append(
     attachment: Attachment | None = None,
 ) -> int:
     """Stores records in one commit, and returns the offset of the first."""
-    with engine.operating(APPEND, route):
+    with engine.operating(APPEND, route, sent=len(entries)):
         batch = wire.StreamAppendBatchRequest(
             route=route, records=tuple(map(new_record, entries)), expected_offset=expected, sync=not buffered, wait=0
         )

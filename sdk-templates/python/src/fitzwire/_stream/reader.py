@@ -12,6 +12,7 @@ from .._base.codec import Codec
 from .._base.error import FitzError, changed
 from .._base.failures import invalid, naming, subscription_lost, violation
 from .._base.pattern import WILDCARDS
+from .._base.telemetry import note_received
 from .._core.engine import Engine
 from .._core.method import EPOCH, SECOND_MS, encode_instant
 from .._core.options import check_number
@@ -270,13 +271,15 @@ class StreamReader:
         self, request: wire.StreamFetchRequest, axis: Axis
     ) -> tuple[wire.StreamFetchReply, list[StreamRecord]]:
         """Asks for one page, and checks that it leads on (S-61)."""
-        with self._engine.operating(FETCH, request.selector):
+        with self._engine.operating(FETCH, request.selector) as operation:
             page = await self._engine.exchange(FETCH, request, request.wait / SECOND_MS)
             records = [stream_record(one, axis) for one in page.records]
             positions = [request.position, *(record.position for record in records)]
             ordered = all(before < after for before, after in pairwise(positions)) and page.next >= positions[-1]
             if not ordered or (has_more(request, page) and page.next == request.position):
                 raise violation("the page cursor does not advance")
+            if operation is not None:
+                note_received(operation, len(records))
         return page, records
 
 

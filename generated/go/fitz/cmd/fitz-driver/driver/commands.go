@@ -25,7 +25,7 @@ var commands map[string]func(context.Context, *call) (result, error)
 
 func init() {
 	commands = map[string]func(context.Context, *call) (result, error){
-		"hello":         func(context.Context, *call) (result, error) { return hello, nil },
+		"hello":         func(_ context.Context, c *call) (result, error) { return c.greeting(), nil },
 		"cancel":        cancelCall,
 		"stats":         stats,
 		"clock.set":     setClock,
@@ -33,6 +33,8 @@ func init() {
 		"clock.settle":  settleClock,
 		"rng.seed":      seed,
 		"vector.read":   readVector,
+
+		"telemetry.read": readTelemetry,
 
 		"client.connect": connect,
 		"client.status": on(func(_ context.Context, _ *call, x *fitz.Client) (result, error) {
@@ -230,6 +232,7 @@ func connect(ctx context.Context, c *call) (result, error) {
 	given(a.ServerName != "", func() fitz.Option { return fitz.WithServerName(a.ServerName) })
 	given(a.ClientCert+a.ClientKey != "",
 		func() fitz.Option { return fitz.WithClientCertificate(a.ClientCert, a.ClientKey) })
+	given(a.OpenTelemetry && c.recorder != nil, func() fitz.Option { return c.recorder.Instrument() })
 	options = append(options, fitz.WithServiceName(a.ServiceName), fitz.WithHooks(c.hooks()))
 	x, err := fitz.Connect(ctx, a.URL, options...)
 	if err != nil {
