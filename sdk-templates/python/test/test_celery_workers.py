@@ -119,6 +119,7 @@ def test_a_cold_shutdown_neither_waits_for_its_task_nor_loses_it(broker: dict[st
         worker = rig.worker(f"--pool={pool}", *ONE_SLOT)
         rig.task("hold", "job").delay()
         assert rig.event() == "job"
+        assert rig.app.control.ping(timeout=WAIT, limit=1)  # gevent must not handle the signal in the task's greenlet
         worker.send_signal(signal.SIGQUIT)
         worker.wait(WAIT)
         info = rig.info()
