@@ -21,7 +21,7 @@ import (
 
 // This file shows jobs, dead letters and records to the admin interface.
 
-// shownStates are the states as operators see them. Messages in any other state are not listed.
+// shownStates are the states as operators see them. Jobs in any other state are not listed.
 var shownStates = [backlog.States]string{
 	backlog.Ready:    adminapi.QueueMessageStateReady,
 	backlog.Delayed:  adminapi.QueueMessageStateDelayed,

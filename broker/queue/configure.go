@@ -17,7 +17,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// TextOldFormat is the job of a request that is rejected because CanControl is false.
+// TextOldFormat is the message of a request that is rejected because CanControl is false.
 const TextOldFormat = "job control is unavailable until every node of the cluster is upgraded"
 
 // CanControl reports whether the data has a format with the rows of job control.
