@@ -41,19 +41,19 @@ type family struct {
 func (f *family) Init() {
 	f.attempts.family, f.stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
+	f.workers = matching.New(matching.Env{
+		Limits: f.Limits, Clock: f.Clock,
+		ReplyError: f.ReplyError, Abandon: f.attempts.abandon, Announce: f.announce,
+		Deliver:  func(r *matching.Request, q *backlog.Queue, waited time.Duration) bool { return grant(f, r, q, waited) },
+		Stranded: func(q *backlog.Queue, p domain.Payload) { logStranded(f, q, p) },
+	})
 	f.install(newIndex(f.Number, f.Limits, f.Clock, &f.domain.ids))
 }
 
 // install gives an index to a family that has had no request.
 func (f *family) install(x index) {
-	f.index = x
-	f.sweeper = history.NewSweeper(&f.Base, x.records, x.wheel, f.domain.metrics)
-	f.workers = matching.New(matching.Env{
-		Limits: f.Limits, Clock: f.Clock, Wheel: x.wheel, Jobs: x.jobs,
-		Reject: f.ReplyError, Abandon: f.attempts.abandon, Announce: f.announce,
-		Deliver:  func(r *matching.Request, q *backlog.Queue, waited time.Duration) bool { return grant(f, r, q, waited) },
-		Stranded: func(q *backlog.Queue, p domain.Payload) { logStranded(f, q, p) },
-	})
+	f.index, f.sweeper = x, history.NewSweeper(&f.Base, x.records, x.wheel, f.domain.metrics)
+	f.workers.Use(x.jobs, x.wheel)
 }
 
 func (f *family) drains() bool { return f.draining || f.domain.draining.Load() }

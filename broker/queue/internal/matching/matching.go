@@ -34,8 +34,8 @@ type Env struct {
 	// Deliver answers a request with jobs of one queue, or for nil of all that it selects. It returns
 	// false if there is none for it.
 	Deliver func(r *Request, only *backlog.Queue, waited time.Duration) bool
-	// Reject answers a request with an error.
-	Reject func(s peer.Session, call peer.Call, code wire.Code, text string)
+	// ReplyError answers a request with an error.
+	ReplyError func(s peer.Session, call peer.Call, code wire.Code, text string)
 	// Abandon takes a job from a worker whose session has ended.
 	Abandon func(*backlog.Job)
 	// Announce ends a step in which Abandon may have made jobs ready.
@@ -64,6 +64,11 @@ func New(env Env) *Matcher {
 		m.index[p], m.watch.interests[p] = subscription.New[*Request](), subscription.New[*interest]()
 	}
 	return m
+}
+
+// Use replaces the jobs and the wheel of a matcher that has had no worker.
+func (m *Matcher) Use(jobs *backlog.Backlog, wheel *timer.Wheel) {
+	m.env.Jobs, m.env.Wheel = jobs, wheel
 }
 
 // Parked returns the number of parked requests.

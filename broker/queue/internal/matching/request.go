@@ -85,7 +85,7 @@ func (r *Request) examine() {
 }
 
 func (r *Request) reject(code wire.Code, text string) {
-	r.Worker.matcher.env.Reject(r.Worker.Session, r.Call, code, text)
+	r.Worker.matcher.env.ReplyError(r.Worker.Session, r.Call, code, text)
 }
 
 var emptyReserveReply = domain.Encode(&wire.QueueReserveReply{})
