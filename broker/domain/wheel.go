@@ -20,16 +20,11 @@ const (
 	WheelLevels = 7
 )
 
-// filed is something with a deadline and with room for the links of the wheel.
-type filed[T any] interface {
-	Due() clock.Instant
-	Links() *WheelLinks[T]
-}
-
-// deadlined is what a wheel keeps: a pointer to something that can be filed.
+// deadlined is what a wheel keeps: a pointer to something with a deadline and with room for the links of the wheel.
 type deadlined[T any] interface {
 	comparable
-	filed[T]
+	Due() clock.Instant
+	Links() *WheelLinks[T]
 }
 
 // WheelLinks is embedded in what a wheel keeps, so that filing needs no memory.
@@ -186,6 +181,9 @@ func (w *Wheel[T]) Next() clock.Instant {
 
 // Len returns the number of items.
 func (w *Wheel[T]) Len() int { return w.count }
+
+// Links gives a type that embeds the links the method that a wheel needs.
+func (l *WheelLinks[T]) Links() *WheelLinks[T] { return l }
 
 // Filed reports whether the item is in a wheel.
 func (l *WheelLinks[T]) Filed() bool { return l.slot != 0 }

@@ -17,10 +17,7 @@ type timed struct {
 	WheelLinks[*timed]
 }
 
-var _ filed[*timed] = (*timed)(nil)
-
-func (x *timed) Due() clock.Instant         { return x.deadline }
-func (x *timed) Links() *WheelLinks[*timed] { return &x.WheelLinks }
+func (x *timed) Due() clock.Instant { return x.deadline }
 
 func drain(w *Wheel[*timed], now clock.Instant) []*timed {
 	var out []*timed

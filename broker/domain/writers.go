@@ -42,7 +42,6 @@ type writers struct {
 	lines    map[string]*list.List           // by path, oldest first
 	sessions map[uint64]map[*Writer]struct{} // by session number
 	wheel    Wheel[*Writer]
-	count    int
 	bytes    int64
 }
 
@@ -77,7 +76,6 @@ func (b *Base) WaitFor(path string, w *Writer) {
 	w.hold, _, _ = HoldItems(b.Store, w.Files...) // a file that cannot be named fails the request at its turn
 	t.sessions[session][w] = struct{}{}
 	t.wheel.Add(w)
-	t.count++
 	t.bytes += w.charge()
 }
 
@@ -96,7 +94,7 @@ func (b *Base) NextWriter(path string) *Writer {
 }
 
 // WritersWaiting returns the number of writers in all lines.
-func (b *Base) WritersWaiting() int { return b.writers.count }
+func (b *Base) WritersWaiting() int { return b.writers.wheel.Len() }
 
 // CancelWriter fails the waiting writer of a call as cancelled, and reports whether there was one.
 func (b *Base) CancelWriter(s peer.Session, call peer.Call) bool {
@@ -143,6 +141,5 @@ func (t *writers) remove(w *Writer) {
 	}
 	w.hold.Release()
 	t.wheel.Remove(w)
-	t.count--
 	t.bytes -= w.charge()
 }

@@ -249,17 +249,17 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 // Status is part of domain.Domain.
 func (d *Domain) Status(s *adminapi.Status) {
 	for _, b := range d.All {
-		s.KV.Transactions += uint64(b.Family.open)
+		s.KV.Transactions += uint64(b.Family.open.Len())
 		s.KV.Subscriptions += uint64(b.Family.Len())
 	}
 }
 
 // Sample is part of domain.Domain.
 func (d *Domain) Sample() {
-	var s adminapi.Status
-	d.Status(&s)
-	waiting, parked, held := 0, 0, int64(0)
+	var open, waiting, parked int
+	var held int64
 	for _, b := range d.All {
+		open += b.Family.open.Len()
 		waiting += b.Family.WritersWaiting()
 		parked += b.Family.waiters.wheel.Len() - b.Family.waiters.answered
 		held += b.Family.holds.count
@@ -267,6 +267,6 @@ func (d *Domain) Sample() {
 	d.metrics.ParkedRequests.Set(float64(parked))
 	d.metrics.HeldKeys.Set(float64(held))
 	d.metrics.WritersWaiting.Set(float64(waiting))
-	d.metrics.Transactions.Set(float64(s.KV.Transactions))
+	d.metrics.Transactions.Set(float64(open))
 	d.metrics.TransactionBytes.Set(float64(d.bytes.Used()))
 }

@@ -46,9 +46,8 @@ type family struct {
 	waiters   waiters
 
 	sessions map[uint64][]*transaction // by number of the session, in the order of their ids
-	wheel    domain.Wheel[*transaction]
+	open     domain.Wheel[*transaction]
 	lastID   uint64
-	open     int64
 }
 
 func newFamily(d *Domain) *family {
@@ -137,7 +136,7 @@ func (f *family) take(t *transaction, call peer.Call) {
 
 // add opens a transaction and replies (K-15).
 func (f *family) add(t *transaction, call peer.Call) {
-	if int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax || f.open >= f.Limits.KVTxPerFamilyMax {
+	if int64(len(f.sessions[t.session.Number()])) >= f.Limits.KVTxPerSessionMax || int64(f.open.Len()) >= f.Limits.KVTxPerFamilyMax {
 		f.ReplyError(t.session, call, wire.CodeKVBusy, "too many open transactions")
 		if !t.readOnly {
 			f.release(t.keyspace)
@@ -146,7 +145,6 @@ func (f *family) add(t *transaction, call peer.Call) {
 	}
 	now := f.Clock.Now()
 	f.lastID++
-	f.open++
 	t.family, t.id, t.idleAt, t.agedAt = f, f.lastID, now.Add(domain.Ms(f.Limits.KVTxIdleMs)), clock.Never
 	if t.committed = f.rows; t.readOnly { // the only writer needs no snapshot
 		t.snapshot, t.agedAt = f.Store.Snapshot(), now.Add(domain.Ms(f.Limits.KVTxAgeMs))
@@ -154,7 +152,7 @@ func (f *family) add(t *transaction, call peer.Call) {
 		t.seesHolds = f.holds.byKey[t.route.Path()] != nil
 	}
 	f.sessions[t.session.Number()] = append(f.sessions[t.session.Number()], t)
-	f.wheel.Add(t)
+	f.open.Add(t)
 	if !t.session.Reply(call, domain.Encode(&wire.KVBeginReply{Tx: t.id})) { // BEGIN_WAIT has the same reply
 		f.rollBack(t, sessionEnded)
 	}
@@ -242,8 +240,7 @@ func (f *family) end(t *transaction) {
 	} else {
 		delete(f.sessions, t.session.Number()) // not left to Drop, which may have run while the BEGIN waited
 	}
-	f.wheel.Remove(t)
-	f.open--
+	f.open.Remove(t)
 	f.domain.bytes.Release(f.Number, t.charged)
 	t.holds.Release()
 	if t.readOnly {
@@ -264,7 +261,7 @@ func (f *family) expire(t *transaction) {
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	due := min(f.Base.Due(), f.wheel.Next(), f.pauses.Next(), f.waiters.wheel.Next(), f.journals.due())
+	due := min(f.Base.Due(), f.open.Next(), f.pauses.Next(), f.waiters.wheel.Next(), f.journals.due())
 	if f.Paused() { // expiry would add to the notifications that wait
 		return due
 	}
@@ -273,10 +270,10 @@ func (f *family) Due() clock.Instant {
 
 // Serve is part of domain.DurableFamily.
 func (f *family) Serve(now clock.Instant) {
-	for t := range f.wheel.Expired(now, bounds.StorageSliceMax) {
+	for t := range f.open.Expired(now, bounds.StorageSliceMax) {
 		if t.inUse.Load() {
 			t.sparedTo = now.Add(domain.WheelTick)
-			f.wheel.Add(t)
+			f.open.Add(t)
 		} else {
 			f.expire(t)
 		}

@@ -31,11 +31,10 @@ type hold struct {
 
 	until   clock.Instant // clock.Never until its insert is durable
 	retryAt clock.Instant // of a removal that the store has refused
-	links   domain.WheelLinks[*hold]
+	domain.WheelLinks[*hold]
 }
 
-func (h *hold) Links() *domain.WheelLinks[*hold] { return &h.links }
-func (h *hold) Due() clock.Instant               { return max(h.until, h.retryAt) }
+func (h *hold) Due() clock.Instant { return max(h.until, h.retryAt) }
 
 func (h *hold) durable() bool { return h.until != clock.Never }
 

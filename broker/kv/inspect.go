@@ -32,7 +32,7 @@ func (d *Domain) Holdings(s peer.Session, h *domain.Holdings) {
 // Usage is part of domain.Inspected.
 func (d *Domain) Usage(number uint32, use domain.Use) {
 	d.Look(number, func(f *family) {
-		use("kv_tx_per_family_max", f.open, d.Limits.KVTxPerFamilyMax)
+		use("kv_tx_per_family_max", int64(f.open.Len()), d.Limits.KVTxPerFamilyMax)
 		use("kv_held_bytes_max", f.holds.bytes, d.Limits.KVHeldBytesMax)
 		use("kv_watched_bytes_max", f.journals.prefixBytes, d.Limits.KVWatchedBytesMax)
 		use("kv_parked_bytes_max", f.waiters.bytes, d.Limits.KVParkedBytesMax)

@@ -33,11 +33,10 @@ type journal struct {
 	watchers list.List // of *watcher, in the order of their cursors
 	stirred  bool      // it is in journals.stirred
 	idleAt   clock.Instant
-	links    domain.WheelLinks[*journal]
+	domain.WheelLinks[*journal]
 }
 
-func (j *journal) Links() *domain.WheelLinks[*journal] { return &j.links }
-func (j *journal) Due() clock.Instant                  { return j.idleAt }
+func (j *journal) Due() clock.Instant { return j.idleAt }
 
 // journalOverhead is charged for a journal on top of its prefix.
 const journalOverhead = 512

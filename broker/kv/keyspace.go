@@ -25,7 +25,7 @@ type keyspace struct {
 	committing *transaction       // whose COMMIT is submitted and not done
 
 	// A pause stops the line without a writer: for a commit, or with a nil pausedFor for a BEGIN.
-	links       domain.WheelLinks[*keyspace]
+	domain.WheelLinks[*keyspace]
 	pausedUntil clock.Instant
 	pausedFor   *Share
 
@@ -34,11 +34,10 @@ type keyspace struct {
 	serving  bool // serveLine is running
 }
 
-func (k *keyspace) Links() *domain.WheelLinks[*keyspace] { return &k.links }
-func (k *keyspace) Due() clock.Instant                   { return k.pausedUntil }
+func (k *keyspace) Due() clock.Instant { return k.pausedUntil }
 
-// occupied reports whether a write must wait. The line is empty otherwise.
-func (k *keyspace) occupied() bool { return k.writer != nil || k.links.Filed() }
+// occupied reports whether a write must wait for a writer or a pause. The line is empty otherwise.
+func (k *keyspace) occupied() bool { return k.writer != nil || k.Filed() }
 
 // keyspace returns the state of a route. tidy must follow unless the caller makes use of it.
 func (f *family) keyspace(path string) *keyspace {

@@ -29,7 +29,7 @@ type transaction struct {
 	waits     bool      // it came with BEGIN_WAIT
 
 	// Under the lock of the family.
-	links                    domain.WheelLinks[*transaction]
+	domain.WheelLinks[*transaction]
 	idleAt, agedAt, sparedTo clock.Instant
 	behind                   domain.Line // BEGIN requests that wait until it opens
 
@@ -45,8 +45,7 @@ type transaction struct {
 	holds            domain.Holds // of the files that its writes name
 }
 
-func (t *transaction) Links() *domain.WheelLinks[*transaction] { return &t.links }
-func (t *transaction) Due() clock.Instant                      { return max(min(t.idleAt, t.agedAt), t.sparedTo) }
+func (t *transaction) Due() clock.Instant { return max(min(t.idleAt, t.agedAt), t.sparedTo) }
 
 // hasRoute is K-06.
 func (t *transaction) hasRoute(text string) bool {

@@ -24,14 +24,13 @@ type waiter struct {
 	leave   func() // takes it out of the line in which it waits
 	timeOut func() // answers it at its deadline, before leave
 
-	links domain.WheelLinks[*waiter]
+	domain.WheelLinks[*waiter]
 }
 
 // placeKept is the time in which a client can continue a wait that kv_wait_ms_max has ended.
 const placeKept = 5 * time.Second
 
-func (w *waiter) Links() *domain.WheelLinks[*waiter] { return &w.links }
-func (w *waiter) Due() clock.Instant                 { return w.deadline }
+func (w *waiter) Due() clock.Instant { return w.deadline }
 
 func (w *waiter) charge() int64 { return int64(w.bytes) + domain.CommandOverhead }
 

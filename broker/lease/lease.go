@@ -133,9 +133,8 @@ func (l *lease) pinnedBytes() int64 { return int64(l.itemBytes()) + pinnedOverhe
 
 func (l *lease) expiry() clock.Instant { return clock.Instant(l.deadline.Load()) }
 
-// Due and Links serve the wheel.
-func (l *lease) Due() clock.Instant                { return l.expiry() }
-func (l *lease) Links() *domain.WheelLinks[*lease] { return &l.WheelLinks }
+// Due serves the wheel.
+func (l *lease) Due() clock.Instant { return l.expiry() }
 
 // closed reports whether the session of the lease is gone, which ended the lease (L-80).
 func (l *lease) closed() bool { return l.holder.ended.Load() != 0 }

@@ -35,8 +35,7 @@ type waiter struct {
 	domain.WheelLinks[*waiter]
 }
 
-func (w *waiter) Due() clock.Instant                 { return w.deadline }
-func (w *waiter) Links() *domain.WheelLinks[*waiter] { return &w.WheelLinks }
+func (w *waiter) Due() clock.Instant { return w.deadline }
 
 // charge is what the waiter counts for lease_session_bytes_max and lease_family_bytes_max. Labels are within the overhead.
 func (w *waiter) charge() int64 { return int64(len(w.owner)) + itemOverhead }

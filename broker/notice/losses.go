@@ -25,8 +25,7 @@ type loss struct {
 	domain.WheelLinks[*loss]
 }
 
-func (l *loss) Due() clock.Instant               { return l.retry }
-func (l *loss) Links() *domain.WheelLinks[*loss] { return &l.WheelLinks }
+func (l *loss) Due() clock.Instant { return l.retry }
 
 // notify enqueues a NOTIFY behind the report of earlier losses, or counts it as one more. A report alone often fits, but one for
 // each lost notice would push the others out of the buffer of the reader.
@@ -67,11 +66,7 @@ func (x *losses) forget(id uint64) {
 
 // retry reports losses that no later notice has, at most budget of them.
 func (x *losses) retry(budget int) {
-	for now := x.clock.Now(); ; {
-		l, due := x.retries.Pop(now, &budget)
-		if !due {
-			return
-		}
+	for l := range x.retries.Expired(x.clock.Now(), budget) {
 		if !x.report(l) {
 			x.postpone(l)
 		}

@@ -83,8 +83,7 @@ type call struct {
 	inTheWay   bool   // of a call with the same id
 }
 
-func (c *call) Due() clock.Instant               { return min(c.deadline, c.review) }
-func (c *call) Links() *domain.WheelLinks[*call] { return &c.WheelLinks }
+func (c *call) Due() clock.Instant { return min(c.deadline, c.review) }
 
 func newFamily(d *Domain, number uint32) *family {
 	f := &family{

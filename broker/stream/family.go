@@ -73,14 +73,13 @@ type appender struct {
 	charged  int64        // S-36
 	holds    domain.Holds // of the files that its records name
 
-	links   domain.WheelLinks[*appender]
+	domain.WheelLinks[*appender]
 	idleAt  clock.Instant
 	opening bool        // its reply waits for earlier writes
 	behind  domain.Line // BEGIN requests that wait for that too, since its client may be gone by then
 }
 
-func (a *appender) Links() *domain.WheelLinks[*appender] { return &a.links }
-func (a *appender) Due() clock.Instant                   { return a.idleAt }
+func (a *appender) Due() clock.Instant { return a.idleAt }
 
 // begin executes BEGIN, and BEGIN_WAIT with a deadline that may be in the future.
 func (f *family) begin(s peer.Session, call peer.Call, route pattern.Route, deadline clock.Instant) {

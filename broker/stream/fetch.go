@@ -30,11 +30,10 @@ type fetch struct {
 
 	waits    bool // it has a wait
 	deadline clock.Instant
-	links    domain.WheelLinks[*fetch]
+	domain.WheelLinks[*fetch]
 }
 
-func (q *fetch) Links() *domain.WheelLinks[*fetch] { return &q.links }
-func (q *fetch) Due() clock.Instant                { return q.deadline }
+func (q *fetch) Due() clock.Instant { return q.deadline }
 
 func (q *fetch) charge() int64 {
 	return int64(len(q.filed.Selector.Text()) + len(q.filter) + domain.CommandOverhead)
