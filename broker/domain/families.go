@@ -79,6 +79,12 @@ func (d *Families[F]) Mailbox(number uint32) *Mailbox[F] {
 	return b
 }
 
+// With calls work with the lock of a family, which it creates if necessary. Like Mailbox.Do it is never rejected.
+func (d *Families[F]) With(number uint32, work func(F)) {
+	b := d.Mailbox(number)
+	b.Do(func() { work(b.Family) })
+}
+
 // All yields the mailbox of every family that has state, by number, and holds its lock meanwhile.
 func (d *Families[F]) All(yield func(uint32, *Mailbox[F]) bool) {
 	d.mu.Lock()

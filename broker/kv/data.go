@@ -33,8 +33,7 @@ func (d *Domain) load(stored store.Reader) error {
 		d.Mailbox(number).Family.rows.legacy = true
 	}
 	for _, number := range d.familiesIn(stored, store.KVExpiries) {
-		f := d.Mailbox(number).Family
-		f.Do(func() { f.expectExpiry(0) })
+		d.With(number, func(f *family) { f.expectExpiry(0) })
 	}
 	return d.loadHolds(stored)
 }

@@ -128,10 +128,9 @@ func otherRoute(text []byte) string {
 
 // abandon ends a transaction whose COMMIT or ROLLBACK was not accepted: its client sends nothing more for it (K-17).
 func (d *Domain) abandon(s peer.Session, id uint64) {
-	b := d.Mailbox(s.Family())
-	b.Do(func() {
-		if t := b.Family.find(s.Number(), id, d.Clock.Now()); t != nil {
-			b.Family.rollBack(t, refused)
+	d.With(s.Family(), func(f *family) {
+		if t := f.find(s.Number(), id, d.Clock.Now()); t != nil {
+			f.rollBack(t, refused)
 		}
 	})
 }

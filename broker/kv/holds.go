@@ -161,8 +161,7 @@ func (d *Domain) loadHolds(stored store.Reader) error {
 			return false
 		}
 		h.restart(max(d.Clock.Now(), d.OpensAt))
-		f := d.Mailbox(k.Family).Family
-		f.Do(func() {
+		d.With(k.Family, func(f *family) {
 			f.holds.add(h)
 			f.holds.wheel.Add(h)
 		})

@@ -47,8 +47,7 @@ func (x *failover) Load() error {
 // inherit withholds grants in each family until its horizon has passed, counted from opensAt.
 func (d *Domain) inherit(horizons map[uint32]time.Duration, opensAt clock.Instant) {
 	for number, length := range horizons {
-		b := d.Mailbox(number)
-		b.Do(func() { b.Family.horizon.inherit(length, opensAt.Add(peer.WithDrift(length))) })
+		d.With(number, func(f *family) { f.horizon.inherit(length, opensAt.Add(peer.WithDrift(length))) })
 	}
 }
 

@@ -122,9 +122,7 @@ func (d *Domain) UnsubscribeAll(s peer.Session, call peer.Call, _ wire.NoticeUns
 // CloseSession ends the registrations of the session. What it has published is still delivered.
 func (d *Domain) CloseSession(s peer.Session) {
 	if b := d.Find(s.Family()); b != nil {
-		b.Lock()
-		defer b.Leave()
-		b.Family.RemoveAll(s.Number())
+		b.Do(func() { b.Family.RemoveAll(s.Number()) })
 	}
 }
 

@@ -41,9 +41,8 @@ func (d *Domain) FinishCalls(ctx context.Context) {
 		families = append(families, b.Family.number)
 	}
 	for _, number := range families {
-		b := d.Mailbox(number)
-		b.Do(func() {
-			b.Family.turn(d.clock.Now(), func(f *family) { f.endOpenStreams(slices.Collect(maps.Values(f.calls))) })
+		d.With(number, func(f *family) {
+			f.turn(d.clock.Now(), func(*family) { f.endOpenStreams(slices.Collect(maps.Values(f.calls))) })
 		})
 	}
 	for d.hasRunningCalls() {

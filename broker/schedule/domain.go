@@ -185,8 +185,7 @@ func (d *Domain) load(stored store.Reader) error {
 	err = stored.Each(store.ScheduleTargets, func(k store.Key, value []byte) (ok bool) {
 		t, misses, ok := decodeTarget(value)
 		furthest = max(furthest, t.claimed)
-		b := d.Mailbox(k.Family)
-		b.Do(func() { ok = ok && k.Suffix == "" && b.Family.loadTarget(k.Name, t, misses) })
+		d.With(k.Family, func(f *family) { ok = ok && k.Suffix == "" && f.loadTarget(k.Name, t, misses) })
 		return ok
 	})
 	if err != nil {
@@ -196,8 +195,7 @@ func (d *Domain) load(stored store.Reader) error {
 		d.Steps.Report(now.Sub(furthest.start()))
 	}
 	return stored.Each(store.ScheduleOptions, func(k store.Key, value []byte) (ok bool) {
-		b := d.Mailbox(k.Family)
-		b.Do(func() { ok = b.Family.loadOptions(k, value) })
+		d.With(k.Family, func(f *family) { ok = f.loadOptions(k, value) })
 		return ok
 	})
 }
@@ -207,10 +205,9 @@ func (d *Domain) loadDefinition(k store.Key, value []byte) bool {
 	if def == nil {
 		return false
 	}
-	b := d.Mailbox(k.Family)
-	b.Do(func() {
-		b.Family.count, b.Family.bytes = b.Family.count+1, b.Family.bytes+def.charge()
-		b.Family.install(k.Name, def)
+	d.With(k.Family, func(f *family) {
+		f.count, f.bytes = f.count+1, f.bytes+def.charge()
+		f.install(k.Name, def)
 	})
 	return true
 }

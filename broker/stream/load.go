@@ -25,16 +25,14 @@ func (d *Domain) load(stored store.Reader) error {
 		if !valid || k.Suffix != "" || !h.decode(value) {
 			return false
 		}
-		b := d.Mailbox(k.Family)
-		b.Do(func() { b.Family.load(r, h) })
+		d.With(k.Family, func(f *family) { f.load(r, h) })
 		return true
 	})
 	for from := uint32(0); err == nil && from < math.MaxUint32; {
 		if from, err = nextWithTombstones(stored, from); from == 0 {
 			break
 		}
-		b := d.Mailbox(from)
-		b.Do(func() { err = b.Family.loadCounters() })
+		d.With(from, func(f *family) { err = f.loadCounters() })
 	}
 	return err
 }

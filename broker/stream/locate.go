@@ -26,8 +26,7 @@ func (d *Domain) Locate(s peer.Session, call peer.Call, sel pattern.Selector, re
 func (d *Domain) Position(
 	s peer.Session, call peer.Call, sel pattern.Selector, sinceMs uint64, hasSince bool, found func(peer.Call, uint64),
 ) {
-	b := d.Mailbox(s.Family())
-	b.Do(func() { b.Family.position(s, call, sel, sinceMs, hasSince, found) })
+	d.With(s.Family(), func(f *family) { f.position(s, call, sel, sinceMs, hasSince, found) })
 }
 
 func (f *family) position(

@@ -165,8 +165,7 @@ func (d *Domain) loadSettings(stored store.Reader) error {
 	return stored.Each(store.StreamRetention, func(k store.Key, value []byte) bool {
 		s, ok := decodeSetting(k, value)
 		if ok {
-			b := d.Mailbox(k.Family)
-			b.Do(func() { b.Family.settings.put(s) })
+			d.With(k.Family, func(f *family) { f.settings.put(s) })
 		}
 		return ok
 	})

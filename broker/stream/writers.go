@@ -50,7 +50,6 @@ func (f *family) continueAdmitting() {
 
 // Cancel fails a parked writer or FETCH, and reports whether there was one.
 func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
-	b := d.Mailbox(s.Family())
-	b.Do(func() { cancelled = b.Family.CancelWriter(s, call) || b.Family.cancelFollower(s, call) })
+	d.With(s.Family(), func(f *family) { cancelled = f.CancelWriter(s, call) || f.cancelFollower(s, call) })
 	return cancelled
 }
