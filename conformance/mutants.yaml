@@ -53,8 +53,8 @@
   killed_by: [LC-07, LIST-EVICTION]
   edits:
   - file: broker/lease/snapshots.go
-    find: return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond
-    put: return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond || fault("lease.list-evicts")
+    find: return now.Sub(s.usedAt) > domain.Ms(k.limits.LeaseSnapshotYieldMs)
+    put: return now.Sub(s.usedAt) > domain.Ms(k.limits.LeaseSnapshotYieldMs) || fault("lease.list-evicts")
 
 - id: lease.live-renewal-moves
   side: broker
@@ -231,12 +231,12 @@
   killed_by: [LC-08]
   edits:
   - file: broker/lease/snapshots.go
-    find: return time.Duration(k.limits.LeaseSnapshotIdleMs) * time.Millisecond
+    find: return domain.Ms(k.limits.LeaseSnapshotIdleMs)
     put: |-
       if fault("lease.idle-snapshot-kept") {
       	return k.age()
       }
-      return time.Duration(k.limits.LeaseSnapshotIdleMs) * time.Millisecond
+      return domain.Ms(k.limits.LeaseSnapshotIdleMs)
 
 - id: lease.waiters-lifo
   side: broker

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -219,7 +220,7 @@ type counting struct{ *pageCatcher }
 
 func (*counting) Reply(peer.Call, []byte) bool { return true }
 
-func encode(b testing.TB, v value) []byte {
+func encode(b testing.TB, v domain.Message) []byte {
 	encoded, err := v.AppendValue(nil)
 	if err != nil {
 		b.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -502,14 +503,16 @@ func TestItemsThatEndedAfterTheCapture(t *testing.T) {
 // AC-P01, AC-P02: LIST, SUBSCRIBE and UNSUBSCRIBE accept the same selectors and refuse the others with the same reason, each under its
 // own code, before there is state or work. AC-P03: the exact operations refuse every wildcard.
 func TestOneGrammar(t *testing.T) {
-	requests := map[wire.MessageType]func(text string) value{
-		wire.TypeLeaseList:        func(text string) value { return &wire.LeaseListRequest{Selector: text} },
-		wire.TypeLeaseSubscribe:   func(text string) value { return &wire.LeaseSubscribeRequest{Selector: text} },
-		wire.TypeLeaseUnsubscribe: func(text string) value { return &wire.LeaseUnsubscribeRequest{Selector: text} },
-		wire.TypeLeaseAcquire:     func(text string) value { return &wire.LeaseAcquireRequest{Route: text, OwnerID: "w", TTL: 30, Wait: 5} },
-		wire.TypeLeaseRenew:       func(text string) value { return &wire.LeaseRenewRequest{Route: text, OwnerID: "w", TTL: 30} },
-		wire.TypeLeaseRelease:     func(text string) value { return &wire.LeaseReleaseRequest{Route: text, OwnerID: "w"} },
-		wire.TypeLeaseQuery:       func(text string) value { return &wire.LeaseQueryRequest{Route: text} },
+	requests := map[wire.MessageType]func(text string) domain.Message{
+		wire.TypeLeaseList:        func(text string) domain.Message { return &wire.LeaseListRequest{Selector: text} },
+		wire.TypeLeaseSubscribe:   func(text string) domain.Message { return &wire.LeaseSubscribeRequest{Selector: text} },
+		wire.TypeLeaseUnsubscribe: func(text string) domain.Message { return &wire.LeaseUnsubscribeRequest{Selector: text} },
+		wire.TypeLeaseAcquire: func(text string) domain.Message {
+			return &wire.LeaseAcquireRequest{Route: text, OwnerID: "w", TTL: 30, Wait: 5}
+		},
+		wire.TypeLeaseRenew:   func(text string) domain.Message { return &wire.LeaseRenewRequest{Route: text, OwnerID: "w", TTL: 30} },
+		wire.TypeLeaseRelease: func(text string) domain.Message { return &wire.LeaseReleaseRequest{Route: text, OwnerID: "w"} },
+		wire.TypeLeaseQuery:   func(text string) domain.Message { return &wire.LeaseQueryRequest{Route: text} },
 	}
 	pattern := []wire.MessageType{wire.TypeLeaseList, wire.TypeLeaseSubscribe, wire.TypeLeaseUnsubscribe}
 	exact := []wire.MessageType{wire.TypeLeaseAcquire, wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeLeaseQuery}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -32,7 +33,7 @@ func TestPagesBesideChanges(t *testing.T) {
 			defer wait.Done()
 			rng := rand.New(rand.NewPCG(uint64(w), 1))
 			s := &silent{h.session("churn")}
-			send := func(typ wire.MessageType, v value) {
+			send := func(typ wire.MessageType, v domain.Message) {
 				h.table.Dispatch(s, peer.Call{Type: typ}, encode(t, v))
 			}
 			for i := 0; !stop.Load(); i++ {

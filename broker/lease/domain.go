@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -76,7 +75,7 @@ func New(o Options) *Domain {
 		Requests: d.metrics.Requests, Kinds: domain.NewKinds(o.Metrics.Subscriptions), Dropped: o.Metrics.NotifyDroppedTotal, Ended: o.Metrics.SubEndedTotal,
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
-		Limits: &d.limits, Clock: o.Clock, Patience: time.Duration(o.Limits.CommandDeadlineControlMs) * time.Millisecond,
+		Limits: &d.limits, Clock: o.Clock, Patience: domain.Ms(o.Limits.CommandDeadlineControlMs),
 		New: d.newFamily, Serve: d.serve,
 	})
 	d.pages.New = func() any { return new([]byte) }
@@ -302,7 +301,7 @@ func (d *Domain) newPage(s peer.Session, limit int) page {
 		live:   s.LiveInventory(),
 		limit:  limit,
 		most:   int(d.limits.LeaseListExaminedMax),
-		slice:  time.Duration(d.limits.LeaseListSliceMs) * time.Millisecond,
+		slice:  domain.Ms(d.limits.LeaseListSliceMs),
 		buffer: d.pages.Get().(*[]byte),
 	}
 	p.begin(*p.buffer)

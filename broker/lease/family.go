@@ -1,7 +1,7 @@
 package lease
 
 import (
-	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -203,7 +203,8 @@ func inSegmentOrder(leases []*lease) {
 // get SUB_ENDED.
 func (f *family) stop() {
 	f.refusePostponed()
-	for _, s := range f.sessionsInOrder() {
+	for _, number := range slices.Sorted(maps.Keys(f.sessions)) { // nothing depends on the order of a map
+		s := f.sessions[number]
 		for s.waiters != nil {
 			w := s.waiters
 			f.dropWaiter(w)
@@ -214,16 +215,6 @@ func (f *family) stop() {
 		}
 	}
 	f.metrics.m.Held.Sub(float64(f.held))
-}
-
-// sessionsInOrder returns the sessions by number: nothing depends on the order of a map.
-func (f *family) sessionsInOrder() []*session {
-	all := make([]*session, 0, len(f.sessions))
-	for _, s := range f.sessions {
-		all = append(all, s)
-	}
-	slices.SortFunc(all, func(a, b *session) int { return cmp.Compare(a.number, b.number) })
-	return all
 }
 
 func wholeSeconds(d time.Duration) uint64 { return uint64(max(0, d) / time.Second) }

@@ -83,7 +83,11 @@ func (f *family) Due() clock.Instant {
 	if f.fanout.Len() > 0 || f.postponed.Len() > 0 {
 		return 0
 	}
-	return min(f.nextDeadline(), f.orders.due())
+	next := min(f.expiries.Next(), f.horizon.due(), f.orders.due())
+	if f.timeouts != nil {
+		next = min(next, f.timeouts.Next())
+	}
+	return next
 }
 
 // Paused reports whether so many fan-outs are unfinished that the family takes no further command (lease_fanout_jobs_max).

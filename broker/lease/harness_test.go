@@ -319,7 +319,7 @@ func render(c peer.Call, mark string, value []byte) string {
 }
 
 // do sends one request through dispatch and overwrites the receive buffer when it returns, as the session layer may (D-8).
-func (s *fakeSession) do(typ wire.MessageType, label uint64, request value) {
+func (s *fakeSession) do(typ wire.MessageType, label uint64, request domain.Message) {
 	encoded, err := request.AppendValue(nil)
 	if err != nil {
 		s.h.Fatal(err)

@@ -206,33 +206,25 @@ func itemOf(l *lease, now clock.Instant) (Item, error) {
 
 // each yields every lease of the listing until yield returns false or ctx ends.
 func (g *listing) each(ctx context.Context, c clock.Clock, yield func(Item) bool) error {
-	var err error
 	examined := 0
 	for ; g.mask < len(g.masks); g.mask++ {
 		m := &g.masks[g.mask]
 		plan := plans[m.Wild]
-		stopped := false
-		g.trees[plan.first].ascend(plan.start(m), func(l *lease) bool {
+		leases := func(visit func(*lease) bool) { g.trees[plan.first].ascend(plan.start(m), visit) }
+		for l := range leases {
 			if !plan.inside(m, l) {
-				return false
+				break
 			}
-			if examined++; examined%sliceEvery == 0 {
-				if err = ctx.Err(); err != nil {
-					return false
-				}
+			examined++
+			if examined%sliceEvery == 0 && ctx.Err() != nil {
+				return ctx.Err()
 			}
 			if !g.wanted(l) {
-				return true
+				continue
 			}
-			var item Item
-			if item, err = itemOf(l, c.Now()); err != nil {
-				return false
+			if item, err := itemOf(l, c.Now()); err != nil || !yield(item) {
+				return err
 			}
-			stopped = !yield(item)
-			return !stopped
-		})
-		if err != nil || stopped {
-			return err
 		}
 	}
 	return nil

@@ -76,8 +76,7 @@ func newLease(early []byte, h *holder, token uint64, deadline clock.Instant) *le
 // are the ones given.
 func pivot(segments [depth]string) *lease {
 	l := &lease{text: route.Lease.Scheme + "://" + strings.Join(segments[:], "/")}
-	l.ends[0] = uint16(pathStart + len(segments[0]))
-	l.ends[1] = l.ends[0] + 1 + uint16(len(segments[1]))
+	l.ends = endsOf(l.text)
 	return l
 }
 

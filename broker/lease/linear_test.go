@@ -13,6 +13,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -555,7 +556,7 @@ func (c *linearClient) act() {
 	}
 }
 
-func (c *linearClient) call(in opInput, typ wire.MessageType, request value) {
+func (c *linearClient) call(in opInput, typ wire.MessageType, request domain.Message) {
 	encoded, err := request.AppendValue(nil)
 	if err != nil {
 		c.h.Error(err)

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -124,7 +125,7 @@ type watcher struct {
 
 func newWatcher(h *harness, name string) *watcher { return &watcher{fakeSession: h.liveSession(name)} }
 
-func (w *watcher) send(typ wire.MessageType, label uint64, request value) {
+func (w *watcher) send(typ wire.MessageType, label uint64, request domain.Message) {
 	w.h.table.Dispatch(w, peer.Call{Type: typ, Label: label}, encode(w.h, request))
 }
 

@@ -4,16 +4,15 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// acquired_at is sent in this form, which is 24 bytes in every year of four digits.
-const acquiredAtLayout = "2006-01-02T15:04:05.000Z"
-
-// stamp is the text of acquired_at, which the grants of one millisecond share.
+// stamp is the text of acquired_at, which the grants of one millisecond share. It is 24 bytes in every year
+// of four digits.
 type stamp struct {
 	milliseconds int64
 	text         []byte
@@ -22,36 +21,22 @@ type stamp struct {
 // of returns the text of a time, which is valid until the next call.
 func (s *stamp) of(wall time.Time) string {
 	if at := wall.UnixMilli(); s.text == nil || at != s.milliseconds {
-		s.milliseconds, s.text = at, wall.UTC().AppendFormat(s.text[:0], acquiredAtLayout)
+		s.milliseconds, s.text = at, wall.UTC().AppendFormat(s.text[:0], domain.MilliTime)
 	}
 	return codec.Alias(s.text)
 }
 
-// standing is the state in which a command found a route.
-type standing uint8
-
-const (
-	standingNow     standing = iota // nothing was due
-	standingExpired                 // the lease had expired and was not swept (L-41)
-	standingClosed                  // the session of the holder was closed and the lease not removed
-)
-
 // settle applies what is due at a route before a command of it is executed: the end of its holder, the grants that follow, and
 // waiters whose time is over (lease.md section 5 step 7, L-41, L-45). Its frames come before the reply of the command (W-45).
-// The result is the lease that is held at now, nil if there is none.
-func (f *family) settle(text string, at moment) (*lease, standing) {
+// l is the lease that is held at now, nil if there is none. expired reports that the command found a lease of an open
+// session that had expired and was not swept (L-41).
+func (f *family) settle(text string, at moment) (l *lease, expired bool) {
 	if f.horizon != nil {
 		f.settleWithheld(text, at)
 	}
-	was := standingNow
-	l := f.leases[text]
+	l = f.leases[text]
+	expired = l != nil && l.over(at.now) && !l.closed()
 	for l != nil && l.over(at.now) {
-		if was == standingNow {
-			was = standingClosed
-			if !l.closed() {
-				was = standingExpired
-			}
-		}
 		f.end(l, at)
 		l = f.leases[text]
 	}
@@ -59,7 +44,7 @@ func (f *family) settle(text string, at moment) (*lease, standing) {
 		all := l.queue.count
 		f.timeOut(l.queue, at.now, &all)
 	}
-	return l, was
+	return l, expired
 }
 
 // acquire executes steps 7 and 8 of ACQUIRE (L-20 to L-26).
@@ -204,9 +189,9 @@ func (f *family) takeBack(l *lease, at moment) {
 
 // renew executes RENEW (L-40 to L-44).
 func (f *family) renew(p peer.Session, call peer.Call, r pattern.Route, owner []byte, token, ttl uint64, at moment) {
-	l, was := f.settle(r.Text(), at)
+	l, expired := f.settle(r.Text(), at)
 	switch {
-	case was == standingExpired:
+	case expired:
 		f.replyError(p, call, wire.CodeLeaseExpired, wire.TextExpired) // L-41
 	case l == nil || !l.ownedBy(p, owner):
 		f.replyError(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-40, L-42
@@ -231,9 +216,9 @@ func (l *lease) ownedBy(p peer.Session, owner []byte) bool {
 
 // release executes RELEASE (L-40 to L-44).
 func (f *family) release(p peer.Session, call peer.Call, r pattern.Route, owner []byte, token uint64, at moment) {
-	l, was := f.settle(r.Text(), at)
+	l, expired := f.settle(r.Text(), at)
 	switch {
-	case was == standingExpired || l == nil:
+	case expired || l == nil:
 		f.reply(p, call, &wire.LeaseReleaseReply{}) // L-40, L-41: success, for any session
 	case !l.ownedBy(p, owner):
 		f.replyError(p, call, wire.CodeLeaseNotFound, wire.TextNotHeld) // L-42
@@ -289,34 +274,15 @@ func (f *family) expire(at moment, budget *int) {
 	}
 }
 
-// nextDeadline returns when expire should be called again, clock.Never when nothing has a deadline.
-func (f *family) nextDeadline() clock.Instant {
-	next := min(f.expiries.Next(), f.horizon.due())
-	if f.timeouts != nil {
-		next = min(next, f.timeouts.Next())
-	}
-	return next
-}
-
-// value is what the generated messages have in common.
-type value interface {
-	AppendValue(dst []byte) ([]byte, error)
-}
-
 // reply enqueues a reply. False: the session is closing (L-81).
-func (f *family) reply(p peer.Session, call peer.Call, v value) bool {
+func (f *family) reply(p peer.Session, call peer.Call, v domain.Message) bool {
 	return p.Reply(call, f.encode(v))
 }
 
 // encode encodes a reply into memory of the family, which is valid until the next one.
-func (f *family) encode(v value) []byte {
-	encoded, err := v.AppendValue(f.scratch[:0])
-	if err != nil {
-		// Every text in a reply passed the bound of a request, which is not above that of the reply.
-		panic("lease: a reply does not fit its own bounds: " + err.Error())
-	}
-	f.scratch = encoded
-	return encoded
+func (f *family) encode(v domain.Message) []byte {
+	f.scratch = domain.Append(f.scratch[:0], v)
+	return f.scratch
 }
 
 // replyError enqueues an error reply and counts it.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -145,7 +146,7 @@ func (k *snapshots) takeSlot(family uint32, now clock.Instant) bool {
 
 // yields reports whether a snapshot has been idle for long enough to be evicted for a new one.
 func (k *snapshots) yields(s *snapshot, now clock.Instant) bool {
-	return now.Sub(s.usedAt) > time.Duration(k.limits.LeaseSnapshotYieldMs)*time.Millisecond
+	return now.Sub(s.usedAt) > domain.Ms(k.limits.LeaseSnapshotYieldMs)
 }
 
 // first returns the first snapshot of a list, nil if there is none.
@@ -295,13 +296,9 @@ func (k *snapshots) sweep() {
 	}
 }
 
-func (k *snapshots) idle() time.Duration {
-	return time.Duration(k.limits.LeaseSnapshotIdleMs) * time.Millisecond
-}
+func (k *snapshots) idle() time.Duration { return domain.Ms(k.limits.LeaseSnapshotIdleMs) }
 
-func (k *snapshots) age() time.Duration {
-	return time.Duration(k.limits.LeaseSnapshotAgeMs) * time.Millisecond
-}
+func (k *snapshots) age() time.Duration { return domain.Ms(k.limits.LeaseSnapshotAgeMs) }
 
 func (k *snapshots) tooOld(s *snapshot, now clock.Instant) bool {
 	return now.Sub(s.usedAt) > k.idle() || now.Sub(s.capturedAt) > k.age()

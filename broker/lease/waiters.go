@@ -89,11 +89,7 @@ func (f *family) enqueue(p peer.Session, call peer.Call, l *lease, owner []byte,
 	w := &waiter{session: s, owner: string(owner), ttl: ttl, deadline: at.now.Add(seconds(uint64(wait))), token: token}
 	w.attach(call, f.limits.LeaseWaiterLabelsMax)
 	f.append(l, w)
-	if f.wait(call, w, wire.LeaseGrantKindQueued) {
-		return // L-26
-	}
-	f.dropWaiter(w) // L-82
-	f.forget(s)
+	f.wait(call, w, wire.LeaseGrantKindQueued) // L-26
 }
 
 // join is L-24.
@@ -102,17 +98,17 @@ func (f *family) join(w *waiter, call peer.Call) {
 		f.replyError(w.session.peer, call, wire.CodeLeaseBadRequest, textTooManyJoined)
 		return
 	}
-	if !f.wait(call, w, wire.LeaseGrantKindAlreadyQueued) {
-		s := w.session
-		f.dropWaiter(w) // L-82
-		f.forget(s)
-	}
+	f.wait(call, w, wire.LeaseGrantKindAlreadyQueued)
 }
 
-// wait notifies the client that its request waits. False: the session is closing. Unlabelled requests have no label to keep.
-func (f *family) wait(call peer.Call, w *waiter, kind wire.LeaseGrantKind) bool {
-	p := w.session.peer
-	return (call.Label == 0 || p.Wait(call)) && f.answerAcquire(p, call, kind, w.token)
+// wait notifies the client that its request waits, or drops the waiter if the session is closing (L-82). Unlabelled
+// requests have no label to keep.
+func (f *family) wait(call peer.Call, w *waiter, kind wire.LeaseGrantKind) {
+	s := w.session
+	if call.Label != 0 && !s.peer.Wait(call) || !f.answerAcquire(s.peer, call, kind, w.token) {
+		f.dropWaiter(w)
+		f.forget(s)
+	}
 }
 
 func (q *queue) length() int {
@@ -162,8 +158,9 @@ func (f *family) append(l *lease, w *waiter) {
 	f.metrics.m.Waiters.Inc()
 }
 
-// take removes w from its line, its session and the wheel. A line that becomes empty is dropped.
-func (f *family) take(w *waiter) {
+// dropWaiter removes w from its line, its session and the wheel, without an answer (W-71, L-80, L-82). A line that
+// becomes empty is dropped.
+func (f *family) dropWaiter(w *waiter) {
 	q := w.queue
 	if w.prevInLine != nil {
 		w.prevInLine.nextInLine = w.nextInLine
@@ -205,9 +202,6 @@ func (f *family) take(w *waiter) {
 	f.metrics.m.Waiters.Dec()
 }
 
-// dropWaiter removes a waiter without an answer; its token is discarded (W-71, L-80, L-82).
-func (f *family) dropWaiter(w *waiter) { f.take(w) }
-
 // advance hands a route that became free to its line (L-31). from is the lease that ended; its queue ends with it or moves on.
 func (f *family) advance(from *lease, at moment) {
 	q := from.queue
@@ -218,7 +212,7 @@ func (f *family) advance(from *lease, at moment) {
 	q.lease = nil
 	for q.first != nil {
 		w := q.first
-		f.take(w)
+		f.dropWaiter(w)
 		if w.deadline <= at.now { // L-36: at exactly the deadline it has timed out
 			f.timedOut(w)
 			continue
@@ -266,7 +260,7 @@ func (w *waiter) calls() []peer.Call {
 	return calls
 }
 
-// refuseWaiter ends the requests of a waiter that was taken with an error.
+// refuseWaiter ends the requests of a dropped waiter with an error.
 func (f *family) refuseWaiter(w *waiter, code wire.Code, message string) {
 	for _, call := range w.calls() {
 		f.metrics.Failed(call.Type, code)
@@ -286,7 +280,7 @@ func (f *family) timeOut(q *queue, now clock.Instant, budget *int) {
 		next := w.nextInLine
 		if w.deadline <= now && *budget > 0 {
 			*budget--
-			f.take(w)
+			f.dropWaiter(w)
 			f.timedOut(w)
 		} else {
 			q.earliest = min(q.earliest, w.deadline)
