@@ -36,14 +36,6 @@ func (l *claims) of(id holder) *claim {
 	return l.byHolder[id]
 }
 
-// first returns the front of a line, which may be nil.
-func (l *claims) first() *list.Element {
-	if l == nil {
-		return nil
-	}
-	return l.line.Front()
-}
-
 // Hold inserts a held key as soon as the key is absent (K-60).
 func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.KVHoldRequestView) {
 	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Insert, Key: req.Key, Value: req.Value})
@@ -169,7 +161,7 @@ func (f *family) serveClaims(k *keyspace) {
 	}
 	for cell := range k.vacant {
 		delete(k.vacant, cell)
-		for place := cell.claims.first(); place != nil && !f.domain.live(cell.row).present(); {
+		for place := cell.claims.line.Front(); place != nil && !f.domain.live(cell.row).present(); {
 			c := place.Value.(*claim)
 			if place = place.Next(); !c.answered {
 				f.grant(c)
@@ -191,7 +183,7 @@ func (f *family) grant(c *claim) {
 	}
 	var batch store.Batch
 	h.version = f.apply(&batch, w)
-	batch.Set(holdKey(h.key), h.encode())
+	batch.Set(keyIn(store.KVHolds, h.key), h.encode())
 	f.holds.add(h)
 	pending := f.Hold(c.session, c.call)
 	f.dismiss(&c.waiter)

@@ -57,14 +57,15 @@ func (d *Domain) familiesIn(stored store.Reader, t store.Table) (families []uint
 	return families
 }
 
+// validKey reports whether a client could have written a stored key with that value.
+func validKey(k store.Key, value []byte) bool {
+	_, ok := domain.RouteOf(&route.KV, k.Name)
+	return ok && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
+}
+
 // Check is part of domain.Stored.
 func (d *Domain) Check() (string, error) {
 	keys := 0
-	valid := func(k store.Key, value []byte) bool {
-		keys++
-		_, ok := domain.RouteOf(&route.KV, k.Name)
-		return ok && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
-	}
 	var failed error
 	stored := func(key []byte) ([]byte, bool) {
 		value, found, err := d.Store.Get(key)
@@ -72,8 +73,9 @@ func (d *Domain) Check() (string, error) {
 		return value, found
 	}
 	legacyErr := d.Store.Each(store.KVPairs, func(k store.Key, value []byte) bool {
+		keys++
 		_, replaced := stored(store.KVRows.Key(k.Family, k.Name, []byte(k.Suffix)))
-		return valid(k, value) && !replaced
+		return validKey(k, value) && !replaced
 	})
 	rowsErr := d.Store.Each(store.KVRows, func(k store.Key, value []byte) bool {
 		r := decodeRow(value)
@@ -82,9 +84,10 @@ func (d *Domain) Check() (string, error) {
 				return false
 			}
 		}
+		keys++
 		reference, err := d.Store.Files(store.KVRows.Join(k))
 		failed = cmp.Or(failed, err)
-		return valid(k, r.value) && r.files == reference && r.version > legacyVersion && r.version <= d.versions.highest()
+		return validKey(k, r.value) && r.files == reference && r.version > legacyVersion && r.version <= d.versions.highest()
 	})
 	indexErr := d.Store.Each(store.KVExpiries, func(k store.Key, value []byte) bool {
 		_, ok := decodeExpiry(k, value)

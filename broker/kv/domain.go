@@ -216,11 +216,9 @@ func (d *Domain) Put(s peer.Session, call peer.Call, req wire.KVPutRequestView, 
 	})
 }
 
-// Insert is K-08.
+// Insert is Put for a key that must be absent, which the transaction tells by the type of the call (K-08).
 func (d *Domain) Insert(s peer.Session, call peer.Call, req wire.KVInsertRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
-		t.put(call, len(req.Route), req.Key, req.Value, req.Files, req.TTL, beyondBound)
-	})
+	d.Put(s, call, wire.KVPutRequestView(req), beyondBound)
 }
 
 // Delete is K-08.

@@ -106,7 +106,7 @@ func (f *family) begin(t *transaction, call peer.Call) {
 
 // beginWait executes BEGIN_WAIT (K-46).
 func (f *family) beginWait(t *transaction, call peer.Call, deadline clock.Instant) {
-	if !f.occupied(t.route.Path()) {
+	if k := f.keyspaces[t.route.Path()]; k == nil || !k.occupied() {
 		f.take(t, call)
 		return
 	}

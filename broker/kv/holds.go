@@ -1,7 +1,6 @@
 package kv
 
 import (
-	"bytes"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -43,13 +42,6 @@ func (h *hold) restart(now clock.Instant) { h.until = max(h.until, now.Add(h.dur
 
 func (h *hold) charge() int64 { return int64(len(h.key)) + domain.CommandOverhead }
 
-// holdKey returns the key in store.KVHolds for one in store.KVRows.
-func holdKey(key []byte) []byte {
-	key = bytes.Clone(key)
-	key[0] = byte(store.KVHolds)
-	return key
-}
-
 func (h *hold) encode() []byte {
 	return append(store.AppendNumbers(nil, h.version, uint64(h.duration.Milliseconds())), h.holder[:]...)
 }
@@ -86,7 +78,7 @@ func (t *holds) end(batch *store.Batch, h *hold) {
 	if h == nil {
 		return
 	}
-	batch.Delete(holdKey(h.key))
+	batch.Delete(keyIn(store.KVHolds, h.key))
 	t.byKey.remove(h.route.Path(), codec.Alias(h.key))
 	t.wheel.Remove(h)
 	t.count--

@@ -49,11 +49,6 @@ func (f *family) keyspace(path string) *keyspace {
 	return k
 }
 
-func (f *family) occupied(path string) bool {
-	k := f.keyspaces[path]
-	return k != nil && k.occupied()
-}
-
 // tidy forgets a keyspace that is not in use.
 func (f *family) tidy(k *keyspace) {
 	if len(k.cells) == 0 && k.unfinished == 0 && !k.occupied() && !k.serving {

@@ -61,12 +61,14 @@ func decodeRow(stored []byte) (r row) {
 
 func (r row) present() bool { return r.version != 0 }
 
-// legacyKey returns the key in store.KVPairs for one in store.KVRows.
-func legacyKey(key []byte) []byte {
+// keyIn returns the key in another table for one in store.KVRows.
+func keyIn(t store.Table, key []byte) []byte {
 	key = bytes.Clone(key)
-	key[0] = byte(store.KVPairs)
+	key[0] = byte(t)
 	return key
 }
+
+func legacyKey(key []byte) []byte { return keyIn(store.KVPairs, key) }
 
 // rows reads the keys of one family, expired ones included. All keys are those of store.KVRows.
 type rows struct {

@@ -3,21 +3,15 @@ package kv
 import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/route"
 )
 
 // Salvage repairs the keyspaces of a salvaged copy (ST-16). The expiry index and the counter of versions are rebuilt from the rows.
 func Salvage(r *store.Repair) {
-	valid := func(k store.Key, value []byte) bool {
-		_, ok := domain.RouteOf(&route.KV, k.Name)
-		return ok && len(k.Name)+len(k.Suffix)+len(value) <= bounds.KVValueBytesMax
-	}
 	r.Change(store.Op{Verb: store.DeleteRange, Key: []byte{byte(store.KVExpiries)}, Value: []byte{byte(store.KVExpiries) + 1}})
 	var highest uint64
 	r.Each(store.KVRows, func(k store.Key, value []byte) {
 		stored := decodeRow(value)
-		if stored.version <= legacyVersion || !valid(k, stored.value) {
+		if stored.version <= legacyVersion || !validKey(k, stored.value) {
 			r.Discard(store.KVRows, k)
 			return
 		}
@@ -36,7 +30,7 @@ func Salvage(r *store.Repair) {
 	r.Each(store.KVPairs, func(k store.Key, value []byte) {
 		if _, replaced := r.Get(store.KVRows.Join(k)); replaced {
 			r.Delete(store.KVPairs, k)
-		} else if !valid(k, value) {
+		} else if !validKey(k, value) {
 			r.Discard(store.KVPairs, k)
 		}
 	})
