@@ -3,7 +3,6 @@ package stream
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -25,33 +24,19 @@ func textConflict(next, expected uint64) string {
 	return fmt.Sprintf("concurrency conflict: the next offset is %d, not %d", next, expected)
 }
 
-// bodyRoom returns the largest inline body that the record could have (S-12, S-81).
-func (r record) bodyRoom(route pattern.Route) int {
-	_, metadata, _ := r.parts()
-	return bounds.StreamRecordBytesMax - len(route.Text()) - len(metadata) - len(r.storedHeaders())
-}
-
-// fitsReply reports whether a reply could return the record.
-func (r record) fitsReply(route pattern.Route) bool {
-	_, _, body := r.parts()
-	return len(body) <= r.bodyRoom(route)
-}
-
-// textTooLarge names the parts that count if fitsReply is false.
-func (r record) textTooLarge() string {
-	if r.hasHeaders() {
-		return textWithHeaders
+// check returns why a record cannot be appended to a route, or nil. A reply must be able to return it (S-12, S-81).
+func (r record) check(route pattern.Route) *domain.Rejection {
+	_, metadata, body := r.parts()
+	room := bounds.StreamRecordBytesMax - len(route.Text()) - len(metadata) - len(r.storedHeaders())
+	switch problem := domain.CheckItem(r.files(), len(body), room); {
+	case len(body) > room && r.hasHeaders():
+		return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: textWithHeaders}
+	case len(body) > room:
+		return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: textRecordTooLarge}
+	case problem != "":
+		return &domain.Rejection{Code: wire.CodeAttachmentBadRequest, Text: problem}
 	}
-	return textRecordTooLarge
-}
-
-// checkFiles returns why a record cannot have its files, or the empty string.
-func (r record) checkFiles(route pattern.Route) string {
-	if !r.hasFiles() {
-		return ""
-	}
-	_, _, body := r.parts()
-	return domain.CheckItem(r.files(), len(body), r.bodyRoom(route))
+	return nil
 }
 
 // write is an append without an append session: an APPEND_BATCH, or one part of a commit across domains.
@@ -73,11 +58,8 @@ func (w *write) add(rec record) {
 // checkSize applies the limits of an append session (S-12, S-13). It needs no lock.
 func (w *write) checkSize(limits *bounds.Limits) *domain.Rejection {
 	for _, rec := range w.records {
-		if !rec.fitsReply(w.route) {
-			return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: rec.textTooLarge()}
-		}
-		if problem := rec.checkFiles(w.route); problem != "" {
-			return &domain.Rejection{Code: wire.CodeAttachmentBadRequest, Text: problem}
+		if no := rec.check(w.route); no != nil {
+			return no
 		}
 	}
 	if int64(len(w.records)) > limits.StreamBatchEventsMax || int64(w.bytes) > limits.StreamBatchBytesMax {
@@ -199,10 +181,9 @@ func (f *family) appendBatch(s peer.Session, call peer.Call, w *write, r *resour
 // submitCommit hands the batch of the commit that was accepted last to the store. The reply precedes what the commit wakes (S-17, S-53).
 func (f *family) submitCommit(r *resource, batch store.Batch, request *domain.Pending, reply []byte, sync bool) {
 	sequence := f.accepted
-	change := store.Change{Batch: batch, Within: store.Buffered}
-	if sync {
-		change.Within = time.Duration(0)
-	} else {
+	change := store.Change{Batch: batch}
+	if !sync {
+		change.Within = store.Buffered
 		change.Flushed = func() { f.Do(func() { f.publishUpTo(sequence) }) }
 	}
 	change.Done = func() {

@@ -150,13 +150,11 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 	route := a.resource.route
 	charge := int64(len(rec) + len(route.Path()) + store.Overhead)
 	hold, code, text := domain.HoldItems(f.Store, rec.files())
-	switch s, problem := a.session, rec.checkFiles(route); {
+	switch s, no := a.session, rec.check(route); {
 	case expected != a.next:
 		f.ReplyError(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
-	case !rec.fitsReply(route):
-		f.ReplyError(s, call, wire.CodeStreamRecordTooLarge, rec.textTooLarge())
-	case problem != "":
-		f.ReplyError(s, call, wire.CodeAttachmentBadRequest, problem)
+	case no != nil:
+		f.ReplyError(s, call, no.Code, no.Text)
 	case code != 0:
 		f.ReplyError(s, call, code, text)
 	case int64(len(a.records)) >= f.Limits.StreamBatchEventsMax || int64(a.bytes+rec.size()) > f.Limits.StreamBatchBytesMax:

@@ -119,7 +119,7 @@ func (p *page) fill(s peer.Session, call peer.Call) bool {
 func (p *page) read() {
 	p.endsAt = p.family.Clock.Now().Add(domain.Ms(p.family.Limits.StreamReadSliceMs))
 	if p.filterBytes != nil {
-		_ = p.filter.DecodeValue(p.filterBytes) // checkFilter has accepted it
+		_ = p.filter.DecodeValue(p.filterBytes) // keepFilter has accepted it
 	}
 	var room bool
 	switch {
@@ -263,32 +263,25 @@ func (p *page) add(key []byte, rec record) bool {
 		return false
 	}
 	at := rec.offsets(key)
+	var passed bool
 	switch discriminator, _, _ := rec.parts(); {
 	case p.horizon.hides(rec): // S-29
-		if !p.passRemoved(at[p.axis] + 1) {
-			return false
-		}
+		passed = p.passRemoved(at[p.axis] + 1)
 	case !p.reach(at[p.axis]):
-		return false
 	case !p.filter.holds(codec.Alias(discriminator)):
-		if p.fetch == nil && !p.skip(at[p.axis]) {
-			return false
-		}
+		passed = p.fetch != nil || p.skip(at[p.axis])
 	case p.take != nil:
-		if !p.take(at, rec) {
-			return false
-		}
+		passed = p.take(at, rec)
 	case rec.hasFiles() && p.reader != nil:
-		if !p.addWithFiles(at, rec) {
-			return false
-		}
-	case !p.fits(p.itemBytes(rec)):
-		return false
-	default:
+		passed = p.addWithFiles(at, rec)
+	case p.fits(p.itemBytes(rec)):
 		p.addStored(at, rec)
+		passed = true
 	}
-	p.pass(at)
-	return true
+	if passed {
+		p.pass(at)
+	}
+	return passed
 }
 
 // itemBytes returns the most that a record takes in the reply, beside its route and files.

@@ -59,18 +59,23 @@ func (d *Domain) Read(s peer.Session, call peer.Call, sel pattern.Selector, req 
 	})
 }
 
-// keepFilter returns a copy of a request's filter, or nil if it has no clauses. False: the request is rejected.
+// keepFilter returns a copy of a request's filter, or nil if it has no clauses. False: the request is rejected (S-31).
 func (d *Domain) keepFilter(s peer.Session, call peer.Call, present bool, value []byte) (kept []byte, valid bool) {
 	if !present {
 		return nil, true
 	}
-	clauses, code, text := checkFilter(value)
-	if code != 0 {
-		d.ReplyDispatchError(s, call, code, text)
-	} else if clauses > 0 {
-		kept = slices.Clone(value)
+	var view wire.StreamConditionsView
+	switch err := view.DecodeValue(value); {
+	case len(value) >= len(filterMarker) && !bytes.HasPrefix(value, filterMarker):
+		d.ReplyDispatchError(s, call, wire.CodeStreamFilterUnsupportedVersion, "the filter has an unknown marker")
+	case err != nil:
+		d.ReplyDispatchError(s, call, wire.CodeStreamFilterInvalidPayload, "filter: "+codec.AsError(err).Text())
+	case view.Clauses.Len() == 0:
+		return nil, true
+	default:
+		return slices.Clone(value), true
 	}
-	return kept, code == 0
+	return nil, false
 }
 
 // locate notes the ends of the scope as they are accepted now, and returns the offset up to which it is flushed.
@@ -99,18 +104,6 @@ type filter struct{ wire.StreamConditions }
 
 // filterMarker is what every filter begins with.
 var filterMarker = domain.Encode(&wire.StreamConditions{})[:2]
-
-// checkFilter is S-31.
-func checkFilter(value []byte) (clauses int, code wire.Code, text string) {
-	if len(value) >= len(filterMarker) && !bytes.HasPrefix(value, filterMarker) {
-		return 0, wire.CodeStreamFilterUnsupportedVersion, "the filter has an unknown marker"
-	}
-	var view wire.StreamConditionsView
-	if err := view.DecodeValue(value); err != nil {
-		return 0, wire.CodeStreamFilterInvalidPayload, "filter: " + codec.AsError(err).Text()
-	}
-	return view.Clauses.Len(), 0, ""
-}
 
 // holds is S-25.
 func (f *filter) holds(discriminator string) bool {

@@ -138,12 +138,7 @@ func (r record) files() store.Files {
 func (r record) size() uint64 { return uint64(len(r) - r.start()) }
 
 // sizeWithFiles returns the bytes that count for retention.
-func (r record) sizeWithFiles() uint64 {
-	if !r.hasFiles() {
-		return r.size()
-	}
-	return r.size() + domain.FileBytes(r.files())
-}
+func (r record) sizeWithFiles() uint64 { return r.size() + domain.FileBytes(r.files()) }
 
 // start returns where the writer's bytes begin: the headers, or else the discriminator.
 func (r record) start() int {
