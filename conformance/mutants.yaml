@@ -2508,9 +2508,9 @@
   edits:
   - file: broker/rpc/calls.go
     find: |-
-      c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs))
+      c.deadline = f.now.Add(domain.Ms(f.domain.limits.RPCTimeoutMs))
     put: |-
-      if !fault("rpc.idle-from-start") { c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) }
+      if !fault("rpc.idle-from-start") { c.deadline = f.now.Add(domain.Ms(f.domain.limits.RPCTimeoutMs)) }
 
 - id: rpc.slow-handler-closes
   side: broker

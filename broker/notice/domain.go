@@ -4,7 +4,6 @@ package notice
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -14,12 +13,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
-)
-
-// The replies that have no fields, and so cannot fail to encode.
-var (
-	unsubscribed, _    = (&wire.NoticeUnsubscribeReply{}).AppendValue(nil)
-	unsubscribedAll, _ = (&wire.NoticeUnsubscribeAllReply{}).AppendValue(nil)
 )
 
 type mailbox = domain.Mailbox[*family]
@@ -44,7 +37,7 @@ func New(limits bounds.Limits, c clock.Clock, m *metrics.Notice) *Domain {
 		Requests: d.requests, Kinds: domain.NewKinds(m.Subscriptions), Dropped: m.NotifyDroppedTotal, Ended: m.SubEndedTotal,
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
-		Limits: &d.limits, Clock: c, Patience: time.Duration(limits.CommandDeadlineControlMs) * time.Millisecond,
+		Limits: &d.limits, Clock: c, Patience: domain.Ms(limits.CommandDeadlineControlMs),
 		New:   func(uint32, *domain.Mailbox[*family]) *family { return newFamily(d) },
 		Serve: func(b *mailbox) { b.Family.serve(b) },
 	})
@@ -100,12 +93,12 @@ func (d *Domain) Subscribe(s peer.Session, call peer.Call, sel pattern.Selector,
 func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, req wire.NoticeUnsubscribeRequestView) {
 	if req.SubscriptionID == 0 {
 		d.requests.Requested(call.Type)
-		s.Reply(call, unsubscribed)
+		s.Reply(call, domain.Success)
 		return
 	}
 	d.execute(s, call, "", 0, func(b *mailbox) bool {
 		b.Family.Remove(b.Family.ByID(s.Number(), req.SubscriptionID))
-		s.Reply(call, unsubscribed)
+		s.Reply(call, domain.Success)
 		return true
 	})
 }
@@ -114,7 +107,7 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, req wire.NoticeUnsu
 func (d *Domain) UnsubscribeAll(s peer.Session, call peer.Call, _ wire.NoticeUnsubscribeAllRequestView) {
 	d.execute(s, call, "", 0, func(b *mailbox) bool {
 		b.Family.RemoveAll(s.Number())
-		s.Reply(call, unsubscribedAll)
+		s.Reply(call, domain.Success)
 		return true
 	})
 }

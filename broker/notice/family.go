@@ -199,6 +199,5 @@ func (x *index) Remove(r *domain.Registration) {
 }
 
 func (x *index) Confirm(s peer.Session, call peer.Call, id uint64) bool {
-	value, _ := (&wire.NoticeSubscribeReply{SubscriptionID: id}).AppendValue(nil) // no id is 0
-	return s.Reply(call, value)
+	return s.Reply(call, domain.Encode(&wire.NoticeSubscribeReply{SubscriptionID: id}))
 }

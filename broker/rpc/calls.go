@@ -153,14 +153,14 @@ func (f *family) begin(s peer.Session, came clock.Instant, r pattern.Route, req 
 		return wire.CodeRPCDuplicateCorrelation, "the session has a live call with this id"
 	}
 	timeout := f.domain.limits.RPCDeadlineMs
-	c := &call{came: came, deadline: f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)), budgeted: req.HasExt, caller: f.party(s), id: req.CallID}
+	c := &call{came: came, deadline: f.now.Add(domain.Ms(f.domain.limits.RPCTimeoutMs)), budgeted: req.HasExt, caller: f.party(s), id: req.CallID}
 	if req.Headers.Len() > 0 {
 		if err := c.takeHeaders(req); err != nil {
 			return wire.CodeRPCBackendError, err.Error()
 		}
 	}
 	if c.budgeted {
-		c.deadline = came.Add(milliseconds(min(timeout, int64(req.Ext.Budget))))
+		c.deadline = came.Add(domain.Ms(min(timeout, int64(req.Ext.Budget))))
 	}
 	if req.Attachments || req.Files.Len() > 0 {
 		if problem := f.beginTransfer(c, req); problem != "" {
@@ -213,7 +213,7 @@ func (f *family) forward(s peer.Session, m *wire.RPCResponseView) {
 	} else if c.transfer != nil {
 		f.progressed(c, f.now)
 	} else if !c.budgeted {
-		c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)) // P-20
+		c.deadline = f.now.Add(domain.Ms(f.domain.limits.RPCTimeoutMs)) // P-20
 	}
 }
 
@@ -247,7 +247,7 @@ func (f *family) timeoutText(c *call) string {
 	switch {
 	case c.transfer != nil && c.transfer.ends > f.now:
 		return fmt.Sprintf("no block or frame has moved for the broker's rpc_timeout_ms (%d)", limits.RPCTimeoutMs)
-	case c.budgeted && c.deadline.Sub(c.came) < milliseconds(limits.RPCDeadlineMs):
+	case c.budgeted && c.deadline.Sub(c.came) < domain.Ms(limits.RPCDeadlineMs):
 		return textBudget
 	case c.budgeted && limits.RPCDeadlineMs != limits.RPCTimeoutMs:
 		return fmt.Sprintf("the call exceeded the broker's rpc_deadline_ms (%d)", limits.RPCDeadlineMs)
@@ -296,7 +296,7 @@ func (f *family) cancel(c *call, why wire.RPCStopReason) wire.RPCCancelStatus {
 	f.detach(c)
 	f.deadlines.Remove(c)
 	if !c.worker.session.Wants(wire.CapSlowHandlers) {
-		c.deadline = f.now.Add(milliseconds(f.domain.limits.RPCCancelGraceMs))
+		c.deadline = f.now.Add(domain.Ms(f.domain.limits.RPCCancelGraceMs))
 		f.deadlines.Add(c)
 	}
 	return wire.RPCCancelStatusSignalled
@@ -317,7 +317,7 @@ func (f *family) acknowledge(s peer.Session, id uuid) {
 // close is P-13 and P-14.
 func (f *family) close(s peer.Session) {
 	f.RemoveAll(s.Number())
-	f.index.expectBack(s.Number(), f.now.Add(milliseconds(f.domain.limits.RPCWorkerWaitMs)))
+	f.index.expectBack(s.Number(), f.now.Add(domain.Ms(f.domain.limits.RPCWorkerWaitMs)))
 	p := f.parties[s.Number()]
 	if p == nil {
 		return

@@ -131,7 +131,7 @@ func (f *family) dispatchWaiting() {
 	f.unfinished = steps <= 0
 	// Nothing reports room in a session, or a place that another family has freed.
 	if f.retry == clock.Never && x.woken.Len()+x.stalled.Len() > 0 {
-		f.retry = f.now.Add(milliseconds(bounds.RPCRetryMs))
+		f.retry = f.now.Add(domain.Ms(bounds.RPCRetryMs))
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
@@ -64,14 +63,12 @@ func New(limits bounds.Limits, families uint32, c clock.Clock, m *metrics.RPC) *
 		Requests: d.requests, Kinds: domain.NewKinds(m.Workers),
 	}
 	d.Families = domain.NewFamilies(domain.Options[*family]{
-		Limits: &d.limits, Clock: c, Patience: milliseconds(limits.CommandDeadlineControlMs),
+		Limits: &d.limits, Clock: c, Patience: domain.Ms(limits.CommandDeadlineControlMs),
 		New:   func(number uint32, _ *domain.Mailbox[*family]) *family { return newFamily(d, number) },
 		Serve: func(b *domain.Mailbox[*family]) { b.Family.turn(c.Now(), (*family).serve) },
 	})
 	return d
 }
-
-func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // admit runs a command that adds something in the turn of its family (P-37). False: it was not accepted.
 func (d *Domain) admit(s peer.Session, bytes int, command func(f *family, came clock.Instant)) bool {

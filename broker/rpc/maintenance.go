@@ -29,7 +29,7 @@ const textDraining = "the broker is draining, and has not passed the call to a w
 // ExpectWorkers lets calls without a worker wait until rpc_worker_wait_ms after opensAt, while the
 // workers of an earlier lifetime reconnect (P-25). It is called before the first call.
 func (d *Domain) ExpectWorkers(opensAt clock.Instant) {
-	d.expectedUntil = opensAt.Add(milliseconds(d.limits.RPCWorkerWaitMs))
+	d.expectedUntil = opensAt.Add(domain.Ms(d.limits.RPCWorkerWaitMs))
 }
 
 // FinishCalls stops dispatching for good. It returns when no caller waits for a running call, or
@@ -76,7 +76,7 @@ func (d *Domain) EndOpenStreams(s peer.Session) {
 // and have been streaming for longer than the drain can last.
 func (f *family) endOpenStreams(calls []*call) {
 	const text = "the broker is draining; open the stream again"
-	limit := milliseconds(f.domain.limits.ClusterDrainCallsMs)
+	limit := domain.Ms(f.domain.limits.ClusterDrainCallsMs)
 	for _, c := range calls {
 		if c.caller != nil && c.worker != nil && !c.budgeted && c.transfer == nil && c.sequence > 0 && f.now.Sub(c.came) > limit {
 			f.domain.fail(c.caller.session, c.id, wire.CodeRPCWorkerNotFound, text)
@@ -158,7 +158,7 @@ func (f *family) awaitWorker(c *call) (wire.Code, string) {
 	for _, p := range f.matched {
 		until = max(until, p.expectedUntil)
 		if p.leaving > 0 { // its time begins when the session closes
-			until = max(until, f.now.Add(milliseconds(f.domain.limits.RPCWorkerWaitMs)))
+			until = max(until, f.now.Add(domain.Ms(f.domain.limits.RPCWorkerWaitMs)))
 		}
 		if p.workers > 0 {
 			missing = c.payload()
@@ -179,7 +179,7 @@ func (f *family) awaitWorker(c *call) (wire.Code, string) {
 // the call has waited so long that two clients may be waiting for each other.
 func (f *family) delaysItsWorker(c *call) bool {
 	matches := func(a absence) bool { return slices.Contains(f.matched, a.pool) }
-	return f.now.Sub(c.came) >= milliseconds(f.domain.limits.RPCWorkerWaitMs) ||
+	return f.now.Sub(c.came) >= domain.Ms(f.domain.limits.RPCWorkerWaitMs) ||
 		slices.ContainsFunc(f.index.leaving[c.caller.session.Number()], matches)
 }
 

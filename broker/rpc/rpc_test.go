@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -59,7 +60,7 @@ func newHarness(change func(*bounds.Limits)) *harness {
 }
 
 func (h *harness) advance(ms int64) {
-	for h.time.Advance(milliseconds(ms)); h.ServeTurn(); {
+	for h.time.Advance(domain.Ms(ms)); h.ServeTurn(); {
 	}
 }
 
@@ -199,7 +200,7 @@ func TestWaitingCallsAreBounded(t *testing.T) {
 			t.Errorf("%+v: %v", c, h.told)
 		}
 		// P-23: deadlines are served in slices, and all of them.
-		h.time.Advance(milliseconds(bounds.RPCTimeoutMs))
+		h.time.Advance(domain.Ms(bounds.RPCTimeoutMs))
 		if h.ServeTurn(); len(h.told) > 2+bounds.RPCDeadlinesPerTurnMax {
 			t.Errorf("%d frames in one turn", len(h.told))
 		}

@@ -25,14 +25,12 @@ type transfer struct {
 	mayIdle bool          // otherwise it also ends after rpc_timeout_ms without a block or frame
 }
 
-// links tie the large body and the attachment of a call or frame to it. Either may be nil.
+// links tie the large body and the attachment of a call or frame to it. Either may be nil, which its methods allow.
 type links [2]*attachment.Link
 
 func (x links) each(do func(*attachment.Link)) {
 	for _, l := range x {
-		if l != nil {
-			do(l)
-		}
+		do(l)
 	}
 }
 
@@ -88,7 +86,7 @@ func (f *family) beginTransfer(c *call, req *wire.RPCCallRequestView) (problem s
 		t.mayIdle = budget < bounds.RPCBudgetMsMax
 		budget = min(budget, limits.RPCDeadlineMs)
 	}
-	t.ends = c.came.Add(milliseconds(budget))
+	t.ends = c.came.Add(domain.Ms(budget))
 	c.transfer, c.deadline = t, t.ends
 	f.progressed(c, f.now)
 	return ""
@@ -97,7 +95,7 @@ func (f *family) beginTransfer(c *call, req *wire.RPCCallRequestView) (problem s
 // progressed moves the deadline of a call with a transfer, in which a block or frame has moved at some time.
 func (f *family) progressed(c *call, at clock.Instant) {
 	if t := c.transfer; !t.mayIdle {
-		c.deadline = min(t.ends, at.Add(milliseconds(f.domain.limits.RPCTimeoutMs)))
+		c.deadline = min(t.ends, at.Add(domain.Ms(f.domain.limits.RPCTimeoutMs)))
 	}
 }
 
