@@ -3156,9 +3156,9 @@
   edits:
   - file: broker/attachment/domain.go
     find: |-
-      if !s.AuthorizeRoute(levelFor(r), r) {
+      if !s.AuthorizeRoute(carrier.level, r) {
     put: |-
-      if !s.AuthorizeRoute(levelFor(r), r) && !fault("attachment.create-unauthorized") {
+      if !s.AuthorizeRoute(carrier.level, r) && !fault("attachment.create-unauthorized") {
 
 - id: attachment.checksum-ignored
   side: broker

@@ -188,42 +188,37 @@ func (d *Domain) Create(s peer.Session, call peer.Call, req wire.AttachmentCreat
 	s.Reply(call, domain.Encode(&reply))
 }
 
-// grammars are those of the routes whose messages can name a payload. A KV route may come without its scheme.
-var grammars = map[string]*pattern.Grammar{
-	route.KV.Scheme: &route.KV, route.Queue.Scheme: &route.Queue, route.Stream.Scheme: &route.Stream, route.RPC.Scheme: &route.RPC,
+// carriers are the schemes whose messages can name a payload, with the access that storing or sending one needs.
+var carriers = map[string]struct {
+	grammar *pattern.Grammar
+	level   wire.AccessLevel
+}{
+	route.KV.Scheme:     {&route.KV, wire.AccessWrite},
+	route.Queue.Scheme:  {&route.Queue, wire.AccessSend},
+	route.Stream.Scheme: {&route.Stream, wire.AccessWrite},
+	route.RPC.Scheme:    {&route.RPC, wire.AccessExchange},
 }
 
 func authorize(s peer.Session, text string, beyondBound error) failure {
 	if beyondBound != nil {
 		return badRequest("%s", codec.AsError(beyondBound).Text())
 	}
-	grammar := &route.KV
-	if scheme, _, found := strings.Cut(text, "://"); found {
-		grammar = grammars[scheme]
+	scheme, _, found := strings.Cut(text, "://")
+	if !found { // a KV route may come without its scheme
+		scheme = route.KV.Scheme
 	}
-	if grammar == nil {
+	carrier, known := carriers[scheme]
+	if !known {
 		return badRequest("only kv, queue, stream and rpc routes have payloads; for a notice, store the payload in KV and publish its key")
 	}
-	r, err := grammar.ParseRoute(text)
+	r, err := carrier.grammar.ParseRoute(text)
 	if err != nil {
 		return badRequest("%v", err)
 	}
-	if !s.AuthorizeRoute(levelFor(r), r) {
+	if !s.AuthorizeRoute(carrier.level, r) {
 		return failure{wire.CodeAttachmentUnauthorized, wire.TextPermissionDenied}
 	}
 	return failure{}
-}
-
-// levelFor returns the access that storing or sending a payload on a route needs.
-func levelFor(r pattern.Route) wire.AccessLevel {
-	switch r.Scheme() {
-	case route.Queue.Scheme:
-		return wire.AccessSend
-	case route.RPC.Scheme:
-		return wire.AccessExchange
-	default:
-		return wire.AccessWrite
-	}
 }
 
 // start adds a transfer if the limits allow one more.

@@ -285,9 +285,6 @@ func (p *pipe) cancel(r request) bool {
 func (d *Domain) pipesOf(s peer.Session) []*pipe {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.sessions[s.Number()]) == 0 {
-		return nil
-	}
 	return slices.Collect(maps.Keys(d.sessions[s.Number()]))
 }
 

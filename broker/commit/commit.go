@@ -193,12 +193,7 @@ func locksOf(shares []domain.Share) (locks []domain.Lock) {
 }
 
 func accepting(locks []domain.Lock) bool {
-	for _, l := range locks {
-		if !l.Accepting() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(locks, func(l domain.Lock) bool { return !l.Accepting() })
 }
 
 // withLocks runs work under the family's lock and then the others. What their turns leave behind may read the store, so it runs

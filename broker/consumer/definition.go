@@ -124,10 +124,7 @@ func decodeDefinition(path string, value []byte) *definition {
 	if err != nil || queue.Path() != path {
 		return nil
 	}
-	def, err := define(queue, req)
-	if err != nil {
-		return nil
-	}
+	def, _ := define(queue, req) // nil with an error
 	return def
 }
 

@@ -25,16 +25,10 @@ func (d *Domain) Sample() {
 	}
 }
 
-// routeLag is the lag of a consumer that has a series of its own.
-type routeLag struct {
-	queue string
-	lag   uint64
-}
-
 // sampleFamily exports the worst values of a family's consumers, and counts their states.
 func (d *Domain) sampleFamily(number uint32, states map[string]float64) {
 	var worst adminapi.StreamConsumer
-	var selected []routeLag
+	var selected []adminapi.StreamConsumer // for a series of their own
 	consumers := 0
 	d.visit(number, func(queue pattern.Route, item adminapi.StreamConsumer) {
 		consumers++
@@ -42,7 +36,7 @@ func (d *Domain) sampleFamily(number uint32, states map[string]float64) {
 		worst.Lag, worst.StoppedSeconds = max(worst.Lag, item.Lag), max(worst.StoppedSeconds, item.StoppedSeconds)
 		worst.RetentionPercent = max(worst.RetentionPercent, item.RetentionPercent)
 		if slices.ContainsFunc(d.QueueMetrics, func(s pattern.Selector) bool { return s.Matches(queue) }) {
-			selected = append(selected, routeLag{item.Queue, item.Lag})
+			selected = append(selected, item)
 		}
 	})
 	if consumers == 0 {
@@ -53,9 +47,9 @@ func (d *Domain) sampleFamily(number uint32, states map[string]float64) {
 	m.ConsumerStoppedSeconds.WithLabelValues(family).Set(worst.StoppedSeconds)
 	m.ConsumerRetentionRatio.WithLabelValues(family).Set(float64(worst.RetentionPercent) / 100)
 
-	slices.SortStableFunc(selected, func(a, b routeLag) int { return cmp.Compare(b.lag, a.lag) })
+	slices.SortStableFunc(selected, func(a, b adminapi.StreamConsumer) int { return cmp.Compare(b.Lag, a.Lag) })
 	share := d.Limits.StreamConsumerMetricsSeriesMax / int64(d.Store.Families())
 	for _, x := range selected[:min(int64(len(selected)), share)] {
-		m.ConsumerRouteLag.WithLabelValues(family, x.queue).Set(float64(x.lag))
+		m.ConsumerRouteLag.WithLabelValues(family, x.Queue).Set(float64(x.Lag))
 	}
 }

@@ -13,6 +13,7 @@
 package subscription
 
 import (
+	"cmp"
 	"hash/maphash"
 	"math/bits"
 	"slices"
@@ -183,15 +184,7 @@ type entry[T any] struct {
 	registration *Registration[T]
 }
 
-func compareID[T any](e entry[T], id uint64) int {
-	switch {
-	case e.id < id:
-		return -1
-	case e.id > id:
-		return 1
-	}
-	return 0
-}
+func compareID[T any](e entry[T], id uint64) int { return cmp.Compare(e.id, id) }
 
 func (b *registered[T]) add(r *Registration[T]) {
 	e := entry[T]{r.ID, r}
