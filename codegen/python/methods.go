@@ -180,7 +180,7 @@ func (f *file) request(m *descriptor.Method, operation string) {
 	if m.Spread {
 		f.P("            _one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
 	} else {
-		f.splitDurations("            ", m.Inputs(), "", false)
+		f.splitDurations("            ", m.Inputs(), "", nil)
 	}
 	f.P("            _request = %s(", f.wire(m.Domain, typeName(m.Request)))
 	if m.Spread {
@@ -188,7 +188,7 @@ func (f *file) request(m *descriptor.Method, operation string) {
 			f.P("                %s=_one.%[1]s,", local(field.Name))
 		}
 	} else {
-		f.wireArguments("                ", m.Inputs(), "", operation, false)
+		f.wireArguments("                ", m.Inputs(), "", operation, nil)
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
 		f.P("                %s=%s,", local(m.Pager.Size.Name), f.limit(m.Pager.Size.Max))

@@ -107,12 +107,15 @@ func (f *file) unset(v *descriptor.Value) string {
 func optional(annotation string) string { return strings.TrimSuffix(annotation, " | None") + " | None" }
 
 // orUnset returns the expression for the value x of a caller, in which an option's None becomes its default.
-// received says whether the value is a field of a type that the broker also returns.
-func (f *file) orUnset(v *descriptor.Value, x string, received bool) string {
+// owner is the type that has the value as a field, or nil for a method's parameter.
+func (f *file) orUnset(v *descriptor.Value, x string, owner *descriptor.Type) string {
 	if !v.Omittable || v.Nullable || v.Optional() && v.Fraction == nil && f.encode(v, x, "") == x { // "or None" follows
 		return x
 	}
-	if received { // its annotation has no None, for the sake of its readers, so a checker would reject a comparison
+	if owner != nil && !owner.Received { // see acceptNone
+		return x
+	}
+	if owner != nil { // its annotation has no None, for the sake of its readers, so a checker would reject a comparison
 		return fmt.Sprintf("(%s or %s)", x, f.unset(v))
 	}
 	return fmt.Sprintf("(%s if %s is None else %[2]s)", f.unset(v), x)
@@ -139,6 +142,8 @@ func (f *file) declare(t *descriptor.Type) {
 	f.P("class %s:", name)
 	f.docstring("    ", t.Doc)
 	f.P("")
+	var parameters []string
+	var options []*descriptor.Value // those whose attribute is never None
 	for _, v := range t.Fields {
 		initial := ""
 		switch {
@@ -151,11 +156,18 @@ func (f *file) declare(t *descriptor.Type) {
 		if (v.Shape == descriptor.Duration || v.Shape == descriptor.Bytes) && !t.Received { // only programs fill it
 			typ = f.annotation(v, asParameter)
 		}
-		if v.Omittable && !t.Received {
-			typ = optional(typ)
-		}
 		f.P("    %s: %s%s", local(v.Name), typ, initial)
 		f.docstring("    ", v.Documentation())
+		if v.Omittable && !t.Received && optional(typ) != typ {
+			options = append(options, v)
+		}
+		if v.Omittable {
+			typ = optional(typ) + " = ..."
+		}
+		parameters = append(parameters, local(v.Name)+": "+typ)
+	}
+	if len(options) > 0 {
+		f.acceptNone(parameters, options)
 	}
 	if t.Sent {
 		f.encoder(t)
@@ -164,6 +176,30 @@ func (f *file) declare(t *descriptor.Type) {
 	if t.Received {
 		f.decoder(t)
 		f.alias("decode", t)
+	}
+}
+
+// acceptNone lets a dataclass's constructor take None for its options, and stores their defaults instead. Code that
+// reads the attributes therefore needs no check for None.
+func (f *file) acceptNone(parameters []string, options []*descriptor.Value) {
+	f.P("")
+	f.P("    if %s:", f.use("typing", "TYPE_CHECKING"))
+	f.P("")
+	f.P("        def __init__(")
+	f.P("            self,")
+	for _, parameter := range parameters {
+		f.P("            %s,", parameter)
+	}
+	f.P("        ) -> None: ...")
+	f.P("")
+	f.P("    def __post_init__(self) -> None:")
+	for _, v := range options {
+		unset := f.unset(v)
+		if v.Shape == descriptor.Map {
+			unset = "{}"
+		}
+		f.P("        if self.%s is None:  # pyright: ignore[reportUnnecessaryComparison]", local(v.Name))
+		f.P("            object.__setattr__(self, %s, %s)", quoted(local(v.Name)), unset)
 	}
 }
 
@@ -176,9 +212,9 @@ func (f *file) encoder(t *descriptor.Type) {
 		f.P("    with %s(operation, v.%s):", f.helper(".._base.failures", "naming"), local(subject.Name))
 		indent += "    "
 	}
-	f.splitDurations(indent, t.Fields, "v.", t.Received)
+	f.splitDurations(indent, t.Fields, "v.", t)
 	f.P("%sreturn %s(", indent, wire)
-	f.wireArguments(indent+"    ", t.Fields, "v.", "operation", t.Received)
+	f.wireArguments(indent+"    ", t.Fields, "v.", "operation", t)
 	f.P("%s)", indent)
 }
 
@@ -188,7 +224,7 @@ func splitVariable(v *descriptor.Value) string { return "_split_" + v.Name }
 
 // splitDurations writes the statements that check and split each duration with a fraction. The
 // prefix makes a value's name an expression.
-func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string, received bool) {
+func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string, owner *descriptor.Type) {
 	for _, v := range values {
 		if v.Fraction == nil {
 			continue
@@ -198,16 +234,16 @@ func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix 
 			most = ", " + f.limit(v.Max)
 		}
 		f.P("%s%s = %s(%s, %s%s)", indent, splitVariable(v), f.helper(".._core.method", "encode_split"),
-			quoted(v.Name), f.orUnset(v, prefix+local(v.Name), received), most)
+			quoted(v.Name), f.orUnset(v, prefix+local(v.Name), owner), most)
 	}
 }
 
 // wireArguments writes the keyword arguments that give a wire record its public values. It follows
 // splitDurations.
-func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string, received bool) {
+func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string, owner *descriptor.Type) {
 	for _, v := range values {
 		if v.Fraction == nil {
-			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, f.orUnset(v, prefix+local(v.Name), received), operation))
+			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, f.orUnset(v, prefix+local(v.Name), owner), operation))
 			continue
 		}
 		f.P("%s%s=%s[0],", indent, local(v.Field.Name), splitVariable(v))

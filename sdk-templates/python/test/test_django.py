@@ -34,6 +34,7 @@ import fitzwire
 import fitzwire.sync
 from fitzwire.django import FitzBackend, TaskAbandoned
 from fitzwire.django._records import Call
+from fitzwire.django._source import declares_task
 from fitzwire.django._worker import Worker
 from fitzwire.testing import BrokerProcess
 from fitzwire.typed import JsonCodec
@@ -154,6 +155,9 @@ def test_only_tasks_are_run(tasks: Any, client: fitzwire.sync.Client, queue: str
         "this.s": "belongs to no installed app",
         "services.reports.task": "belongs to no installed app",
         "tabnanny.check": "belongs to no installed app",
+        "services.script.main": "belongs to no installed app",
+        "services.script.run": "belongs to no installed app",
+        "shop.__main__.tasks.repeat": "from __main__",
     }
     with worker("--queue", queue):
         for path, reason in reasons.items():
@@ -187,6 +191,45 @@ def test_a_task_outside_the_apps_runs_or_is_rejected(tasks: Any, queue: str, mon
         starting.setattr(apps, "ready", False)
         at_startup = define("early_plugin")
     assert at_startup.enqueue().status == "READY"
+
+
+def test_a_task_that_only_the_urlconf_loads_is_run(tasks: Any, queue: str, caplog: pytest.LogCaptureFixture) -> None:
+    import_module("shop_urls")
+    exports, plugin = sys.modules["services.exports"], sys.modules["url_plugin"]
+    results = [module.monthly.using(queue_name=queue).enqueue() for module in (exports, plugin)]
+    assert caplog.messages == []
+    with worker("--queue", queue) as process:
+        assert [next_line(process, "SUCCESSFUL")[1] for _ in results] == [result.id for result in results]
+
+
+def test_a_task_that_a_worker_may_have_imported_is_accepted_with_one_warning(
+    tasks: Any, queue: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    (tmp_path / "indirect.py").write_text((HERE / "django_project/services/exports.py").read_text())
+    monkeypatch.syspath_prepend(tmp_path)
+    monthly = import_module("indirect").monthly.using(queue_name=queue)
+    assert [monthly.enqueue().status for _ in range(2)] == ["READY", "READY"]
+    assert ["indirect.monthly" in message for message in caplog.messages] == [True]
+
+
+@pytest.mark.parametrize(
+    ("source", "declared"),
+    [
+        ("from django.tasks import task as job\n@job(priority=1)\nasync def f(): ...", True),
+        ("import django.tasks\nif True:\n  @django.tasks.task\n  def f(): ...", True),
+        ("from django import tasks\ndef f(): ...\ng = tasks.task(priority=1)(f)", True),
+        ("from django.tasks import *\ndef f(): ...\ng = task(f)", True),
+        ("from django.tasks import task\ndef f(): ...\nprint(f)", False),
+        ("from django.tasks import task\nclass C:\n  @task\n  def f(): ...", False),
+        ("import django.tasks\nfrom invoke import task\n@task\ndef f(): ...", False),
+    ],
+)
+def test_a_source_declares_only_what_it_makes_a_task(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str, declared: bool
+) -> None:
+    (tmp_path / "candidate.py").write_text(source)
+    monkeypatch.syspath_prepend(tmp_path)
+    assert declares_task("candidate.f") is declared
 
 
 @pytest.mark.parametrize("lost", ["request", "late request", "reply", "reply of a task that has run"])

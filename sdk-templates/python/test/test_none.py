@@ -18,13 +18,11 @@ import fitzwire.sync
 import fitzwire.testing
 import fitzwire.typed.sync
 from fitzwire import Commit, QueueEntry, StreamEntry
+from fitzwire._core.options import GivenOptions
 from fitzwire._gen.commit import COMMIT_APPLY
 from fitzwire._gen.queue import QUEUE_ENQUEUE
 
 MODULES: list[Any] = [fitzwire, fitzwire.sync, fitzwire.typed, fitzwire.typed.sync, fitzwire.testing]
-
-# Dataclasses that programs fill. The others are results.
-INPUTS: list[Any] = [fitzwire.Options, QueueEntry, StreamEntry, fitzwire.QueuePolicy]
 
 # In 0.3.0 None switches the renewal off, and programs keep working.
 NONE_IS_FALSE = "auto_renew"
@@ -54,11 +52,13 @@ def nones(function: Any) -> dict[str, Any]:
 
 def test_every_option_is_annotated_with_none() -> None:
     testing = fitzwire.testing
-    functions: list[Any] = [*INPUTS, fitzwire.sync.connect, testing.BrokerProcess, testing.TestBroker]
+    functions: list[Any] = [fitzwire.QueuePolicy, testing.BrokerProcess, testing.TestBroker]
     for value in (getattr(module, name) for module in MODULES for name in module.__all__):
         if inspect.isclass(value) and value is not fitzwire.Opening and value is not fitzwire.connect:  # coroutines
             functions += [function for _, function in methods_of(value)]
     options = {(one.__qualname__, name): str(kind) for one in functions for name, kind in options_of(one).items()}
+    options |= {("Options", name): str(kind) for name, kind in get_type_hints(GivenOptions).items()}
+    assert GivenOptions.__annotations__.keys() == options_of(fitzwire.Options).keys() - {"url"}
     assert ("Queue.send", "delay") in options and ("QueueMethods.send", "delay") in options
     assert [option for option, kind in options.items() if "None" not in kind and "Optional" not in kind] == []
 
@@ -141,6 +141,18 @@ async def test_none_sends_what_leaving_out_sends(broker: dict[str, str]) -> None
 
 
 def test_none_selects_the_defaults_of_a_client() -> None:
-    checked = fitzwire.Options(**nones(fitzwire.Options))._check()  # pyright: ignore[reportPrivateUsage]
+    checked = fitzwire.Options(**nones(fitzwire.Options))
     for option in fields(checked):
         assert option.default is MISSING or getattr(checked, option.name) is option.default, option.name
+
+
+def test_attributes_are_never_none_for_their_readers(broker: dict[str, str]) -> None:
+    """The type checker reads this test too."""
+    assert QueueEntry("1", **nones(QueueEntry)) == QueueEntry("1")
+    assert StreamEntry("1", **nones(StreamEntry)) == StreamEntry("1")
+    entry, record = QueueEntry("1", delay=None, headers=None, priority=None), StreamEntry("1", None, None, None)
+    assert (entry.priority + 1, dict(entry.headers), record.type.upper(), dict(record.headers)) == (1, {}, "", {})
+    dialling: fitzwire.Dialling = fitzwire.Options(max_frame=None)
+    assert dialling.max_frame > 0
+    with fitzwire.sync.connect(broker["tcp"], request_timeout=None, lazy=None) as client:
+        assert client.kv.get(route("kv"), "key") is None

@@ -7,7 +7,7 @@ import warnings
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final, Unpack
 
 from . import _shutdown
 from ._base.failures import naming
@@ -15,7 +15,7 @@ from ._base.opening import Opening
 from ._base.trap import trapping
 from ._commit.client import Commit, apply, contents
 from ._core.engine import ConnStatus, Engine, follow
-from ._core.options import Options
+from ._core.options import GivenOptions, Options
 from ._core.service import Service
 from ._durable.levels import Level, Writes
 from ._durable.transaction import Transactions
@@ -251,7 +251,12 @@ class connect(Options, Opening[Client]):
     and ConnectionRefused when there is no session.
     """
 
+    if TYPE_CHECKING:
+
+        def __init__(self, url: str | None = None, **options: Unpack[GivenOptions]) -> None: ...
+
     def __post_init__(self) -> None:
+        super().__post_init__()
         self._opening = self._open()
 
     async def _open(self) -> Client:

@@ -119,41 +119,41 @@ class QueueEntry:
 
     body: Data
     """The message. The limit is the client's body_max (sdk_body_max by default)."""
-    delay: Seconds | timedelta | None = 0
+    delay: Seconds | timedelta = 0
     """How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
     Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
     (queue_delay_secs_max). The default is 0.
     """
-    headers: Mapping[str, str] | None = _field(default_factory=_dict[str, str])
+    headers: Mapping[str, str] = _field(default_factory=_dict[str, str])
     """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
     empty.
     """
-    max_attempts: int | None = 0
+    max_attempts: int = 0
     """After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
     The minimum is 1. The default is unset, and zero selects it.
     """
-    expires_after: Seconds | timedelta | None = 0
+    expires_after: Seconds | timedelta = 0
     """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
     delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
     needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
     unset, and zero selects it.
     """
-    priority: int | None = 0
+    priority: int = 0
     """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
     -100 to 100 (queue_priority_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks
     the capability job_control.
     """
-    group: str | None = ""
+    group: str = ""
     """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
     (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
     capability job_control.
     """
-    unique: str | None = ""
+    unique: str = ""
     """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
     128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
     lacks the capability job_control.
     """
-    replace: bool | None = False
+    replace: bool = False
     """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
     needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
     capability job_control.
@@ -168,16 +168,51 @@ class QueueEntry:
     The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     """
 
+    if TYPE_CHECKING:
+
+        def __init__(
+            self,
+            body: Data,
+            delay: Seconds | timedelta | None = ...,
+            headers: Mapping[str, str] | None = ...,
+            max_attempts: int | None = ...,
+            expires_after: Seconds | timedelta | None = ...,
+            priority: int | None = ...,
+            group: str | None = ...,
+            unique: str | None = ...,
+            replace: bool | None = ...,
+            keep_finished: Seconds | timedelta | None = ...,
+            run_at: Instant | None = ...,
+        ) -> None: ...
+
+    def __post_init__(self) -> None:
+        if self.delay is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "delay", 0)
+        if self.headers is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "headers", {})
+        if self.max_attempts is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "max_attempts", 0)
+        if self.expires_after is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "expires_after", 0)
+        if self.priority is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "priority", 0)
+        if self.group is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "group", "")
+        if self.unique is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "unique", "")
+        if self.replace is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "replace", False)
+
 
 def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
     _check_type("entry", v, QueueEntry)
-    _split_delay = _encode_split("delay", (0 if v.delay is None else v.delay), QUEUE_DELAY_SECS_MAX)
-    _split_expires_after = _encode_split("expires_after", (0 if v.expires_after is None else v.expires_after), QUEUE_DELAY_SECS_MAX)
+    _split_delay = _encode_split("delay", v.delay, QUEUE_DELAY_SECS_MAX)
+    _split_expires_after = _encode_split("expires_after", v.expires_after, QUEUE_DELAY_SECS_MAX)
     return WireQueueEntry(
         body=_bytes_of(v.body, "body"),
         delay=_split_delay[0],
         delay_fraction=_split_delay[1],
-        headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", (NO_ENTRIES if v.headers is None else v.headers))) or None,
+        headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", v.headers)) or None,
         max_attempts=v.max_attempts or None,
         expires_after=_split_expires_after[0],
         expires_after_fraction=_split_expires_after[1],

@@ -4,8 +4,11 @@
 
 from __future__ import annotations
 
+import logging
 import sys
 from importlib import import_module
+from inspect import currentframe
+from traceback import walk_stack
 from types import ModuleType
 from typing import Any, Final, NoReturn
 
@@ -15,39 +18,64 @@ from django.tasks.base import Task
 from django.tasks.exceptions import InvalidTask
 
 from ._records import Call, project_time
-from ._source import declares_task
+from ._source import declares_task, is_on_path
+
+log: Final = logging.getLogger("fitzwire.django")
+
+IMPORTERS: Final = dict[str, set[str]]()
+"""For each module with tasks, the modules whose import was in progress when it defined the first."""
 
 STARTUP_MODULES: Final = set[str]()
-"""The modules that defined tasks during `django.setup()`, which a worker runs too."""
+"""The modules that defined tasks before `django.setup()` returned, which a worker runs too."""
 
-LOADABLE: Final = set[str]()
+ACCEPTED: Final = set[str]()
 """The paths that `check_loadable` has accepted."""
+
+WORKER: Final = f"{__package__}._worker"
 
 
 def note_definition(task: Task[..., Any]) -> None:
-    if apps.loading and not apps.ready:
-        STARTUP_MODULES.add(task.func.__module__)
+    """Records how a task's module came to be loaded. What a running task loads counts as imported by the worker."""
+    name = task.func.__module__
+    if not apps.ready:
+        STARTUP_MODULES.add(name)
+    if name not in IMPORTERS:
+        frames = ((str(one.f_globals.get("__name__")), one.f_code.co_name) for one, _ in walk_stack(currentframe()))
+        IMPORTERS[name] = {module for module, code in frames if code == "<module>" or module == WORKER}
 
 
 def check_loadable(path: str) -> None:
-    """Raises InvalidTask unless a worker, which has not imported what this process has, can find a task."""
+    """Raises InvalidTask if no worker can find a task. It warns once if that depends on what a worker has imported."""
     find_task(path)
+    if path in ACCEPTED:
+        return
     name = path.rpartition(".")[0]
-    if path not in LOADABLE and name not in STARTUP_MODULES:
-        check_importable(path)
-        LOADABLE.add(path)
+    importers = IMPORTERS.get(name, set())
+    # A worker's system checks import the URLconf.
+    preloaded = name in STARTUP_MODULES or getattr(settings, "ROOT_URLCONF", None) in importers
+    if not preloaded and not may_import(path):
+        if not is_on_path(name) and not any(map(is_own, importers)):
+            raise not_importable(name)
+        log.warning("a worker runs the task %r only if it has imported the module: import it in an app's ready()", path)
+    ACCEPTED.add(path)
 
 
-def check_importable(path: str) -> None:
-    """A worker imports the modules of installed apps and of the settings' package, and any that declares the task."""
-    name = path.rpartition(".")[0]
+def is_own(name: str) -> bool:
+    """Whether a module belongs to an installed app or to the settings' package."""
     project = (getattr(settings, "SETTINGS_MODULE", None) or "").partition(".")[0]
-    in_project = project and name.startswith(f"{project}.")
-    if not in_project and apps.get_containing_app_config(name) is None and not declares_task(path):
-        raise InvalidTask(
-            f"the module {name!r} belongs to no installed app, and no source file on sys.path declares the task, "
-            "so a worker cannot load it: import it in an app's ready()"
-        )
+    return (bool(project) and name.startswith(f"{project}.")) or apps.get_containing_app_config(name) is not None
+
+
+def may_import(path: str) -> bool:
+    """Whether a job may make a worker import the module of its task."""
+    return is_own(path.rpartition(".")[0]) or declares_task(path)
+
+
+def not_importable(name: str) -> InvalidTask:
+    return InvalidTask(
+        f"the module {name!r} belongs to no installed app, and no source file on sys.path declares the task, "
+        "so a worker cannot load it: import it in an app's ready()"
+    )
 
 
 def find_task(path: str) -> Task[..., Any]:
@@ -64,10 +92,10 @@ def find_task(path: str) -> Task[..., Any]:
 def load_module(path: str) -> ModuleType:
     """Returns the module of a task."""
     name = path.rpartition(".")[0]
-    if name.rpartition(".")[2] == "__main__":
+    if "__main__" in name.split("."):  # also as a parent, which an import would run first
         raise InvalidTask("a worker cannot import a task from __main__: move it to a module of an installed app")
-    if name not in sys.modules:
-        check_importable(path)
+    if name not in sys.modules and not may_import(path):
+        raise not_importable(name)
     try:
         return import_module(name)
     except ImportError as error:

@@ -85,7 +85,8 @@ class Engine:
         close: Callable[[Engine], Coroutine[Any, Any, None]],
     ) -> None:
         """leave finishes the work of a session after GOAWAY, until an instant. close ends the client."""
-        self.options = options = options._check()  # pyright: ignore[reportPrivateUsage]
+        options._check()  # pyright: ignore[reportPrivateUsage]
+        self.options = options
         self._addresses = resolve_addresses(options.url, options.ssl is not None or options.server_name is not None)
         if options.dial is not dial and any(address.pin for address in self._addresses):
             raise invalid("address: the option dial cannot check a pinned key")

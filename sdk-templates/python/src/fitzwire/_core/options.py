@@ -5,10 +5,10 @@ import random
 import socket
 import ssl
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field, fields
+from dataclasses import MISSING, dataclass, field, fields
 from datetime import timedelta
 from math import inf
-from typing import TYPE_CHECKING, ClassVar, Final, TypeAlias, cast
+from typing import TYPE_CHECKING, ClassVar, Final, TypeAlias, TypedDict, Unpack
 from unicodedata import category
 
 from .._base.clock import Clock, Seconds
@@ -47,6 +47,32 @@ DEFAULT_QUEUE: Final = DefaultLimit(QUEUE)
 DEFAULT_QUEUE_BYTES: Final = DefaultLimit(SDK_QUEUE_BYTES_MAX)
 
 
+class GivenOptions(TypedDict, total=False):
+    """The keyword arguments of `Options`, which unlike its attributes may all be None."""
+
+    token: str | TokenSource | None
+    token_file: str | os.PathLike[str] | None
+    owner_id: str | None
+    service_name: str | None
+    wait_for_broker: bool | None
+    ssl: ssl.SSLContext | Callable[[], ssl.SSLContext] | None
+    server_name: str | None
+    hooks: Hooks | None
+    connect_timeout: Seconds | timedelta | None
+    request_timeout: Seconds | timedelta | None
+    close_timeout: Seconds | timedelta | None
+    in_flight: int | None
+    queue: int | None
+    queue_bytes: int | None
+    max_frame: int | None
+    status_events: int | None
+    body_max: int | None
+    transfers: int | None
+    dial: Dial | None
+    clock: Clock | None
+    random: Callable[[], float] | None
+
+
 @dataclass(kw_only=True, eq=False)
 class Options:
     """How a client is made. None selects an option's default."""
@@ -65,7 +91,7 @@ class Options:
     """Logical owner of the leases, which everybody with read access can see."""
     service_name: str | None = None
     """Names the client in the console, in at most 128 bytes. It is for display only, and proves no identity."""
-    wait_for_broker: bool | None = False
+    wait_for_broker: bool = False
     """Go on trying to connect until the call is cancelled, for programs that may start before their broker."""
     ssl: ssl.SSLContext | Callable[[], ssl.SSLContext] | None = None
     """How connections with TLS are secured; the default trusts what the machine trusts. A function is called for every
@@ -76,50 +102,54 @@ class Options:
     """Name that the certificate of the broker must have, instead of the host of the address."""
     hooks: Hooks | None = None
 
-    connect_timeout: Seconds | timedelta | None = CONNECT_TIMEOUT
+    connect_timeout: Seconds | timedelta = CONNECT_TIMEOUT
     """For one attempt to connect."""
-    request_timeout: Seconds | timedelta | None = REQUEST_TIMEOUT
+    request_timeout: Seconds | timedelta = REQUEST_TIMEOUT
     """For one request, time to wait in line for a lease not counted."""
-    close_timeout: Seconds | timedelta | None = SDK_CLOSE_TIMEOUT_MS / 1000
+    close_timeout: Seconds | timedelta = SDK_CLOSE_TIMEOUT_MS / 1000
     """For closing the client, the release of its leases included."""
-    in_flight: int | None = IN_FLIGHT
+    in_flight: int = IN_FLIGHT
     """Requests that are sent and not answered."""
-    queue: int | None = DEFAULT_QUEUE
+    queue: int = DEFAULT_QUEUE
     """Requests that wait to be sent, and calls that wait for one lease. If you set this limit or `queue_bytes`,
     further requests fail at once with `request.overload`. Otherwise they wait in order while the client is connected,
     at most for the request timeout.
     """
-    queue_bytes: int | None = DEFAULT_QUEUE_BYTES
+    queue_bytes: int = DEFAULT_QUEUE_BYTES
     """Bytes of the requests that wait to be sent."""
-    max_frame: int | None = MAX_FRAME
+    max_frame: int = MAX_FRAME
     """Bytes of a transport message that is received."""
-    status_events: int | None = SDK_STATUS_EVENTS
+    status_events: int = SDK_STATUS_EVENTS
     """Changes of a status that are kept for each reader."""
-    body_max: int | None = BODY_MAX
+    body_max: int = BODY_MAX
     """The largest body or value, in bytes, that the client sends or receives."""
-    transfers: int | None = TRANSFERS
+    transfers: int = TRANSFERS
     """How many uploads, how many downloads and how many calls with a payload run at a time.
 
     Large bodies and attachments are counted separately. A further transfer waits, and fails with `request.overload` if
     those that it waits for make no progress for the request timeout.
     """
 
-    dial: Dial | None = dial
+    dial: Dial = dial
     """Opens connections, for example through a proxy or to a broker in memory."""
-    clock: Clock | None = field(default_factory=Clock)
+    clock: Clock = field(default_factory=Clock)
     """Clock of everything that the client measures."""
-    random: Callable[[], float] | None = random.random
+    random: Callable[[], float] = random.random
     """Source of jitter: numbers that are uniform from 0 to 1, without 1."""
 
     _declined: ClassVar[int] = 0
     """Capabilities that an adapter does not ask for, because it cannot keep their promises."""
 
-    def _check(self) -> CheckedOptions:
-        """Replaces None with defaults, and raises `config.invalid` for a value that is out of its range."""
-        defaults = Options()
-        for option in fields(Options):
-            if getattr(self, option.name) is None:
-                setattr(self, option.name, getattr(defaults, option.name))
+    if TYPE_CHECKING:
+
+        def __init__(self, url: str | None = None, **options: Unpack[GivenOptions]) -> None: ...
+
+    def __post_init__(self) -> None:
+        replace_none(self)
+
+    def _check(self) -> None:
+        """Raises `config.invalid` for a value that is out of its range."""
+        replace_none(self)  # a subclass may have its own __post_init__
         for name in ("connect_timeout", "request_timeout", "close_timeout"):
             if not seconds_of(getattr(self, name)) > 0:
                 raise invalid(f"{name} must be above 0 s, not {seconds_of(getattr(self, name))}")
@@ -133,7 +163,6 @@ class Options:
             raise invalid("give token or token_file, not both")
         if self.token is not None and not callable(self.token):
             check_token(self.token)
-        return cast("CheckedOptions", self)
 
     async def _ask_token(self) -> str:
         """Returns the token of the next session."""
@@ -147,24 +176,12 @@ class Options:
         return check_token(await token if isinstance(token, Awaitable) else token)
 
 
-if TYPE_CHECKING:
-
-    class CheckedOptions(Options):
-        """Options after `_check`, which leaves None only where that is the default."""
-
-        connect_timeout: Seconds | timedelta  # pyright: ignore[reportIncompatibleVariableOverride]
-        request_timeout: Seconds | timedelta  # pyright: ignore[reportIncompatibleVariableOverride]
-        close_timeout: Seconds | timedelta  # pyright: ignore[reportIncompatibleVariableOverride]
-        in_flight: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        queue: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        queue_bytes: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        max_frame: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        status_events: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        body_max: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        transfers: int  # pyright: ignore[reportIncompatibleVariableOverride]
-        dial: Dial  # pyright: ignore[reportIncompatibleVariableOverride]
-        clock: Clock  # pyright: ignore[reportIncompatibleVariableOverride]
-        random: Callable[[], float]  # pyright: ignore[reportIncompatibleVariableOverride]
+def replace_none(options: Options) -> None:
+    """Gives each option that is None its default."""
+    for option in fields(Options):
+        if getattr(options, option.name) is None:
+            factory = option.default_factory
+            setattr(options, option.name, option.default if factory is MISSING else factory())
 
 
 def size_of(text: str) -> float:

@@ -20,7 +20,6 @@ from websockets.uri import parse_uri
 
 from .._base.failures import invalid, violation
 from .._gen.bounds import SDK_QUEUE_BYTES_MAX
-from .._gen.defaults import MAX_FRAME
 from .address import Address, Target
 from .pin import key_of
 
@@ -79,7 +78,7 @@ async def dial(address: Address, receiver: Receiver, options: Dialling) -> Trans
     loop = asyncio.get_running_loop()
 
     def make() -> Tcp | WebSocket:
-        return (WebSocket if address.websocket else Tcp)(address, receiver, options.max_frame or MAX_FRAME)
+        return (WebSocket if address.websocket else Tcp)(address, receiver, options.max_frame)
 
     try:
         if address.socket is not None:

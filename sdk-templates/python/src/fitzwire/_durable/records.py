@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from .._core.options import check_type, size_of
 from .._core.window import Data, bytes_of
@@ -26,23 +26,39 @@ class StreamEntry:
     """A record that is to be appended. A text is stored as UTF-8."""
 
     body: Data
-    metadata: Data | None = b""
-    type: str | None = ""
+    metadata: Data = b""
+    type: str = ""
     """What the filter of a read or a consumer looks at."""
-    headers: Mapping[str, str] | None = field(default_factory=dict[str, str], hash=False)
+    headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
     """Strings that readers and consumers get with the record: at most 24 (stream_headers_max), and 3 KiB in all."""
+
+    if TYPE_CHECKING:
+
+        def __init__(
+            self,
+            body: Data,
+            metadata: Data | None = ...,
+            type: str | None = ...,
+            headers: Mapping[str, str] | None = ...,
+        ) -> None: ...
+
+    def __post_init__(self) -> None:
+        if self.metadata is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "metadata", b"")
+        if self.type is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "type", "")
+        if self.headers is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "headers", {})
 
 
 def new_record(entry: StreamEntry) -> wire.StreamNewRecord:
     check_type("entry", entry, StreamEntry)
     check_type("type", entry.type or "", str)
     return wire.StreamNewRecord(
-        metadata=b"" if entry.metadata is None else bytes_of(entry.metadata, "metadata"),
+        metadata=bytes_of(entry.metadata, "metadata"),
         body=bytes_of(entry.body),
         discriminator=entry.type or "",
-        headers=None
-        if entry.headers is None or entry.headers == {}
-        else encode_headers(wire.StreamHeader, entry.headers),
+        headers=None if entry.headers == {} else encode_headers(wire.StreamHeader, entry.headers),
     )
 
 
