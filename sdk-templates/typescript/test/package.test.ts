@@ -129,6 +129,17 @@ test('the package, installed into an empty folder, does what its README and its 
     }
   });
 
+  await t.test("a bundle keeps the program's own workarounds for require and bigint", () => {
+    const js = `import { createRequire } from 'node:module';
+      const require = createRequire(import.meta.url);
+      BigInt.prototype.toJSON = function () { return Number(this); };`;
+    const stdin = { contents: first, loader: 'ts', resolveDir: project } as const;
+    const outfile = join(folder, 'banner.mjs');
+    buildSync({ stdin, bundle: true, platform: 'node', format: 'esm', banner: { js }, outfile });
+    const { job, record } = JSON.parse(run(folder, process.execPath, [outfile], env));
+    assert.deepEqual([typeof job.id, typeof record.id], ['number', 'number']);
+  });
+
   await t.test('the browser bundle imports nothing of Node and has at most 35 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);

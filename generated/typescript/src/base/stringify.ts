@@ -4,7 +4,8 @@
 
 /** Returns a copy of a value's data in which each bigint is a string. Objects of classes stay as they are. */
 export function jsonOf(value: unknown): unknown {
-  if (typeof value === 'bigint') return String(value);
+  // A program that has defined BigInt.prototype.toJSON keeps its own form.
+  if (typeof value === 'bigint') return 'toJSON' in BigInt.prototype ? value : String(value);
   if (Array.isArray(value)) return value.map(jsonOf);
   return value && Object.getPrototypeOf(value) === Object.prototype ? toJSON.call(value) : value;
 }
