@@ -159,7 +159,8 @@ def test_only_tasks_are_run(tasks: Any, client: fitzwire.sync.Client, queue: str
         "services.script.run": "belongs to no installed app",
         "shop.__main__.tasks.repeat": "from __main__",
     }
-    with worker("--queue", queue):
+    with worker("--queue", queue) as process:
+        next_line(process, "Worker")
         for path, reason in reasons.items():
             key = os.urandom(16).hex()
             call = {"key": key, "task": path, "queue_name": queue, "priority": 0, "enqueued_at": now}
