@@ -4,6 +4,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -17,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/audit"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -113,7 +115,8 @@ func (o Options) admit(w http.ResponseWriter, r *http.Request) *http.Request {
 	holder, problem := o.checkToken(r, path)
 	if problem != "" {
 		o.refused(audit.AdminRejected, r, holder, RefusedToken)
-		unauthorized(w, problem)
+		w.Header().Set("WWW-Authenticate", `Bearer realm="fitz admin"`)
+		refuse(w, http.StatusUnauthorized, "token.invalid", "", problem)
 		return nil
 	}
 	if !known {
@@ -146,10 +149,10 @@ const (
 func (o Options) pages() map[string]http.Handler {
 	pages := map[string]http.Handler{
 		settings.AdminPathMetrics:             o.metricsPage(),
-		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
-		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", inventoryUnavailable, &route.Lease, o.Inventory},
-		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", inventoryUnavailable, &route.Notice, o.Subscriptions},
-		settings.AdminPathRPCWorkers:          listPage[adminapi.RPCWorker]{"workers", "pattern", inventoryUnavailable, &route.RPC, o.Workers},
+		settings.AdminPathStatus:              endpoint(func(*http.Request) (any, error) { return o.Status(), nil }),
+		settings.AdminPathLeases:              inventory("leases", "selector", &route.Lease, o.Inventory),
+		settings.AdminPathNoticeSubscriptions: inventory("subscriptions", "pattern", &route.Notice, o.Subscriptions),
+		settings.AdminPathRPCWorkers:          inventory("workers", "pattern", &route.RPC, o.Workers),
 	}
 	maps.Copy(pages, Probes(o.state))
 	maps.Copy(pages, o.probes)
@@ -191,6 +194,58 @@ func local(host string, port uint16) bool {
 	}
 	ip, err := netip.ParseAddr(name)
 	return err == nil && ip.Unmap().IsLoopback()
+}
+
+// endpoint serves a path that answers with one JSON value, or with an error as refuseError does.
+type endpoint func(*http.Request) (any, error)
+
+func (e endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := e(r)
+	answerResult(w, body, err)
+}
+
+// slowEndpoint is an endpoint that uses the store, which may take longer than the server allows a
+// request.
+type slowEndpoint endpoint
+
+func (e slowEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := e(r)
+	extendWrite(w)
+	answerResult(w, body, err)
+}
+
+func answerResult(w http.ResponseWriter, body any, err error) {
+	if err != nil {
+		refuseError(w, err)
+		return
+	}
+	answerJSON(w, http.StatusOK, body)
+}
+
+// rejection is an error with the status and code of its answer.
+type rejection struct {
+	status int
+	code   string
+	error
+}
+
+// storageUnavailable is the code of what the store does not take.
+const storageUnavailable = "storage.unavailable"
+
+// refuseError answers with an error. One that is not a rejection is the store's.
+func refuseError(w http.ResponseWriter, err error) {
+	switch r, rejected := errors.AsType[*rejection](err); {
+	case rejected:
+		reason := ""
+		if malformed, is := errors.AsType[*pattern.Error](r.error); is {
+			reason = malformed.Reason.String()
+		}
+		refuse(w, r.status, r.code, reason, r.Error())
+	case store.IsCorruption(err):
+		refuse(w, http.StatusServiceUnavailable, "storage.corrupt", "", err.Error())
+	default:
+		refuse(w, http.StatusServiceUnavailable, storageUnavailable, "", err.Error())
+	}
 }
 
 func refuse(w http.ResponseWriter, status int, code, reason, message string) {

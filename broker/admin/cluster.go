@@ -23,10 +23,11 @@ type Cluster struct {
 // ErrNoLeader means that a request needs the cluster's leader and there is none.
 var ErrNoLeader = errors.New("the cluster has no leader")
 
+// noLeader is the answer of NoLeader.
+var noLeader = &rejection{http.StatusServiceUnavailable, "cluster.no_leader", ErrNoLeader}
+
 // NoLeader answers a request that needs the cluster's leader while there is none.
-func NoLeader(w http.ResponseWriter) {
-	refuse(w, http.StatusServiceUnavailable, "cluster.no_leader", "", ErrNoLeader.Error())
-}
+func NoLeader(w http.ResponseWriter) { refuseError(w, noLeader) }
 
 // ErrListenerMismatch means that the leader has rejected a follower's client. It omits the difference,
 // because the client may not be authenticated.
@@ -38,49 +39,35 @@ func ListenerMismatch(w http.ResponseWriter) {
 }
 
 func (o Options) clusterPages() map[string]http.Handler {
-	onNode := func(served bool, page http.HandlerFunc) http.HandlerFunc {
+	onNode := func(served bool, page http.Handler) http.Handler {
 		if served {
 			return page
 		}
-		return func(w http.ResponseWriter, _ *http.Request) {
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			refuse(w, http.StatusNotFound, "cluster.none", "", "this broker is not a node of a cluster")
-		}
+		})
 	}
+	describe := func(*http.Request) (any, error) { return o.Cluster.Describe(), nil }
+	checksum := func(r *http.Request) (any, error) { return o.Cluster.Checksum(r.Context()) }
 	return map[string]http.Handler{
-		settings.AdminPathCluster:         onNode(o.Cluster.Describe != nil, o.describeCluster),
-		settings.AdminPathClusterChecksum: onNode(o.Cluster.Checksum != nil, o.checksum),
-		settings.AdminPathClusterHandover: onNode(o.Cluster.Handover != nil, o.handover),
+		settings.AdminPathCluster:         onNode(o.Cluster.Describe != nil, endpoint(describe)),
+		settings.AdminPathClusterChecksum: onNode(o.Cluster.Checksum != nil, slowEndpoint(checksum)),
+		settings.AdminPathClusterHandover: onNode(o.Cluster.Handover != nil, endpoint(o.handover)),
 	}
 }
 
-func (o Options) describeCluster(w http.ResponseWriter, _ *http.Request) {
-	answerJSON(w, http.StatusOK, o.Cluster.Describe())
-}
-
-func (o Options) checksum(w http.ResponseWriter, r *http.Request) {
-	sum, err := o.Cluster.Checksum(r.Context())
-	extendWrite(w) // reading all data may take longer than the server allows a request
-	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
-		return
+func (o Options) handover(r *http.Request) (any, error) {
+	q := strictQuery(r)
+	if q.wrong != nil {
+		return nil, q.wrong
 	}
-	answerJSON(w, http.StatusOK, sum)
-}
-
-func (o Options) handover(w http.ResponseWriter, r *http.Request) {
-	query, wrong := strictQuery(r)
-	if wrong != nil {
-		wrong.refuse(w)
-		return
-	}
-	node, err := o.Cluster.Handover(query.Get("node"))
+	node, err := o.Cluster.Handover(q.Get("node"))
 	switch {
 	case errors.Is(err, ErrNoLeader):
-		NoLeader(w)
+		return nil, noLeader
 	case err != nil:
-		refuse(w, http.StatusConflict, "handover.rejected", "", err.Error())
-	default:
-		o.Log.Info("admin change", "path", r.URL.Path, "query", query.Encode(), "remote", r.RemoteAddr)
-		answerJSON(w, http.StatusOK, adminapi.ClusterHandover{Node: node})
+		return nil, &rejection{http.StatusConflict, "handover.rejected", err}
 	}
+	o.Log.Info("admin change", "path", r.URL.Path, "query", q.Encode(), "remote", r.RemoteAddr)
+	return adminapi.ClusterHandover{Node: node}, nil
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"context"
+	"errors"
 	"math"
 	"net/http"
 	"slices"
@@ -32,9 +33,9 @@ type Console struct {
 
 func (c Console) consolePages() map[string]http.Handler {
 	return map[string]http.Handler{
-		settings.AdminPathOverview:        http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, c.Overview()) }),
-		settings.AdminPathHistory:         http.HandlerFunc(c.history),
-		settings.AdminPathSessionHoldings: http.HandlerFunc(c.holdings),
+		settings.AdminPathOverview:        endpoint(func(*http.Request) (any, error) { return c.Overview(), nil }),
+		settings.AdminPathHistory:         endpoint(c.history),
+		settings.AdminPathSessionHoldings: endpoint(c.holdings),
 		settings.AdminPathSessions:        paged("sessions", c.sessions, func(s adminapi.Session) string { return s.ID }),
 		settings.AdminPathRPCRoutes:       paged("routes", c.rpcRoutes, func(r adminapi.RPCRoute) string { return r.Pattern }),
 		settings.AdminPathConnectors:      paged("connectors", c.connectors, func(x adminapi.Connector) string { return x.Name }),
@@ -44,29 +45,26 @@ func (c Console) consolePages() map[string]http.Handler {
 	}
 }
 
-func (c Console) history(w http.ResponseWriter, r *http.Request) {
-	q := &parameters{Values: r.URL.Query()}
+func (c Console) history(r *http.Request) (any, error) {
+	q := queryOf(r)
 	after := q.number("after", 0)
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
-	answerJSON(w, http.StatusOK, adminapi.History{Samples: c.History(after)})
+	return adminapi.History{Samples: c.History(after)}, nil
 }
 
-func (c Console) holdings(w http.ResponseWriter, r *http.Request) {
-	q := &parameters{Values: r.URL.Query()}
+func (c Console) holdings(r *http.Request) (any, error) {
+	q := queryOf(r)
 	id := q.sessionID("id")
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
 	holdings, found := c.Holdings(id)
 	if !found || !holderOf(r).Sees(holdings.Session.Family) {
-		refuse(w, http.StatusNotFound, "session.unknown", "", "no session has this ID")
-		return
+		return nil, &rejection{http.StatusNotFound, "session.unknown", errors.New("no session has this ID")}
 	}
-	answerJSON(w, http.StatusOK, holdings)
+	return holdings, nil
 }
 
 func (c Console) sessions(_ context.Context, q *parameters, yield func(adminapi.Session) bool) error {

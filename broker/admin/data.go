@@ -3,12 +3,9 @@ package admin
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,17 +39,6 @@ type Data struct {
 // DeadChange changes the chosen messages of a queue.
 type DeadChange func(ctx context.Context, family uint32, queue pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error)
 
-// storageUnavailable is the code of what the store does not take.
-const storageUnavailable = "storage.unavailable"
-
-// storageCode returns the code of an error of the store.
-func storageCode(err error) string {
-	if store.IsCorruption(err) {
-		return "storage.corrupt"
-	}
-	return storageUnavailable
-}
-
 func (o Options) dataPages() map[string]http.Handler {
 	return map[string]http.Handler{
 		settings.AdminPathBackup:      http.HandlerFunc(o.backup),
@@ -63,15 +49,15 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathStreamRetention: byRoute("settings", &route.Stream, o.Retention,
 			func(x adminapi.RetentionSetting) string { return x.Route }),
 		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
-		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},
-		settings.AdminPathDeadDrop:    changePage{o.Log, o.DropDead.run},
-		settings.AdminPathQueueCancel: changePage{o.Log, o.Cancel.run},
-		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
-		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
+		settings.AdminPathDeadRetry:   o.change(o.RetryDead.run),
+		settings.AdminPathDeadDrop:    o.change(o.DropDead.run),
+		settings.AdminPathQueueCancel: o.change(o.Cancel.run),
+		settings.AdminPathQueuePurge:  o.change(o.purge),
+		settings.AdminPathStreamDrop:  o.change(o.dropRecords),
 
-		settings.AdminPathQueueConfigure: changePage{o.Log, o.Jobs.configure},
+		settings.AdminPathQueueConfigure: o.change(o.Jobs.configure),
 		settings.AdminPathQueueGroups:    paged("groups", o.Jobs.groups, nil),
-		settings.AdminPathQueueJob:       http.HandlerFunc(o.Jobs.job),
+		settings.AdminPathQueueJob:       endpoint(o.Jobs.job),
 		settings.AdminPathQueueFinished: paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string {
 			return x.ID
 		}),
@@ -80,139 +66,73 @@ func (o Options) dataPages() map[string]http.Handler {
 	}
 }
 
-// mistake is a parameter that is missing or wrong.
-type mistake struct {
-	parameter string
-	error
-}
-
-func (m *mistake) refuse(w http.ResponseWriter) {
-	reason := ""
-	if e := (*pattern.Error)(nil); errors.As(m.error, &e) {
-		reason = e.Reason.String()
-	}
-	refuse(w, http.StatusBadRequest, m.parameter+".invalid", reason, m.Error())
-}
-
-// positive returns a parameter that is a number from 1 on.
-func positive(query url.Values, name string) (uint32, *mistake) {
-	n, err := strconv.ParseUint(query.Get(name), 10, 32)
-	if err != nil || n == 0 {
-		return 0, &mistake{name, fmt.Errorf("%s must be a number, at least 1", name)}
-	}
-	return uint32(n), nil
-}
-
-// strictQuery returns the parameters of a change. It rejects what it does not understand, because that part may be the
-// one that limits the change, such as dry_run.
-func strictQuery(r *http.Request) (url.Values, *mistake) {
-	query, err := url.ParseQuery(r.URL.RawQuery)
-	for name, values := range query {
-		if len(values) > 1 || !slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, name) {
-			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
+// change serves a change in a family, and logs it. run changes nothing if q has a mistake.
+func (o Options) change(
+	run func(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error),
+) slowEndpoint {
+	return func(r *http.Request) (any, error) {
+		q := strictQuery(r)
+		changed, err := run(r.Context(), q.positive("family"), q)
+		if _, rejected := errors.AsType[*rejection](err); !rejected {
+			o.Log.Info("admin change", "path", r.URL.Path, "query", q.Encode(), "count", changed.Count,
+				"complete", err == nil, "remote", r.RemoteAddr)
 		}
+		return changed, err
 	}
-	if err != nil {
-		return nil, &mistake{"query", err}
-	}
-	return query, nil
 }
 
-// changePage serves a change in a family, and logs it.
-type changePage struct {
-	log *slog.Logger
-	run func(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error)
-}
-
-func (p changePage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var family uint32
-	query, wrong := strictQuery(r)
-	if wrong == nil {
-		family, wrong = positive(query, "family")
-	}
-	if wrong != nil {
-		wrong.refuse(w)
-		return
-	}
-	changed, err := p.run(r.Context(), family, query)
-	extendWrite(w) // the change may have taken longer than the server allows a request
-	if errors.As(err, &wrong) {
-		wrong.refuse(w)
-		return
-	}
-	p.log.Info("admin change", "path", r.URL.Path, "query", query.Encode(), "count", changed.Count, "complete", err == nil, "remote", r.RemoteAddr)
-	if err != nil {
-		refuseStorage(w, err)
-		return
-	}
-	answerJSON(w, http.StatusOK, changed)
-}
-
-func (change DeadChange) run(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
-	queue, err := route.Queue.ParseRoute(query.Get("route"))
-	if err != nil {
-		return adminapi.Changed{}, &mistake{"route", err}
-	}
-	all, ids := query.Get("ids") == "all", map[uint64]bool{}
-	for text := range strings.SplitSeq(query.Get("ids"), ",") {
+func (change DeadChange) run(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
+	queue := q.route("route", &route.Queue)
+	all, ids := q.Get("ids") == "all", map[uint64]bool{}
+	for text := range strings.SplitSeq(q.Get("ids"), ",") {
 		id, err := strconv.ParseUint(text, 10, 64)
-		if err != nil && !all {
-			return adminapi.Changed{}, &mistake{"ids", errors.New("ids must be comma-separated numbers, or all")}
-		}
+		q.require(err == nil || all, "ids", "comma-separated numbers, or all")
 		ids[id] = true
+	}
+	if q.wrong != nil {
+		return adminapi.Changed{}, q.wrong
 	}
 	return change(ctx, family, queue, func(id uint64) bool { return all || ids[id] })
 }
 
-func (d Data) purge(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
-	queue, err := route.Queue.ParseRoute(query.Get("route"))
-	if err != nil {
-		return adminapi.Changed{}, &mistake{"route", err}
+func (d Data) purge(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
+	queue := q.route("route", &route.Queue)
+	if q.wrong != nil {
+		return adminapi.Changed{}, q.wrong
 	}
 	return d.Purge(ctx, family, queue)
 }
 
-func (d Data) dropRecords(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
-	sel, err := route.Stream.ParseSelector(query.Get("selector"))
-	if err != nil {
-		return adminapi.Changed{}, &mistake{"selector", err}
-	}
+func (d Data) dropRecords(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
+	sel := q.selector("selector", &route.Stream)
 	var at time.Time
-	offset, err := strconv.ParseUint(query.Get("before"), 10, 64)
+	offset, err := strconv.ParseUint(q.Get("before"), 10, 64)
 	if err != nil {
-		if at, err = time.Parse(time.RFC3339, query.Get("before")); err != nil {
-			return adminapi.Changed{}, &mistake{"before", errors.New("before must be an offset or a time such as 2026-01-02T15:04:05Z")}
-		}
+		at, err = time.Parse(time.RFC3339, q.Get("before"))
 	}
-	dry := query.Get("dry_run")
-	if query.Has("dry_run") && dry != "true" && dry != "false" {
-		return adminapi.Changed{}, &mistake{"dry_run", errors.New("dry_run must be true or false")}
+	q.require(err == nil, "before", "an offset or a time such as 2026-01-02T15:04:05Z")
+	dry := q.flag("dry_run")
+	if q.wrong != nil {
+		return adminapi.Changed{}, q.wrong
 	}
-	return d.DropRecords(ctx, family, sel, offset, at, dry == "true")
-}
-
-func refuseStorage(w http.ResponseWriter, err error) {
-	refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+	return d.DropRecords(ctx, family, sel, offset, at, dry)
 }
 
 func (o Options) backup(w http.ResponseWriter, r *http.Request) {
-	writeCopy(w, r, o.Log, o.Backup, refuseStorage)
+	writeCopy(w, r, o.Log, o.Backup)
 }
 
-// writeCopy answers with a backup or an export. reject answers an error that precedes the first byte.
-func writeCopy(
-	w http.ResponseWriter, r *http.Request, log *slog.Logger,
-	write func(context.Context, io.Writer) error, reject func(http.ResponseWriter, error),
-) {
+// writeCopy answers with a backup or an export.
+func writeCopy(w http.ResponseWriter, r *http.Request, log *slog.Logger, write func(context.Context, io.Writer) error) {
 	w.Header().Set("Content-Type", "application/octet-stream")
-	out := &steadyWriter{w: w, window: windowOf(r)}
+	out := steady(w, r)
 	err := write(r.Context(), out)
 	if store.IsCorruption(err) {
 		log.Error("a backup has failed on corrupt data", "error", err)
 	}
 	if err != nil && out.bytes == 0 {
 		extendWrite(w)
-		reject(w, err)
+		refuseError(w, familyError(err))
 		return
 	}
 	log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)
@@ -225,28 +145,35 @@ func writeCopy(
 
 // steadyWriter lets an answer take any time, while the client takes each part within a window.
 type steadyWriter struct {
-	w      http.ResponseWriter
+	http.ResponseWriter
 	window time.Duration
 	bytes  int
 }
 
-func (s *steadyWriter) Write(p []byte) (int, error) {
-	extendWriteBy(s.w, s.window)
-	s.bytes += len(p)
-	return s.w.Write(p)
+// steady returns the writer for the answer to a request. The reader of an export is often an
+// import, which may itself wait for readWindow.
+func steady(w http.ResponseWriter, r *http.Request) *steadyWriter {
+	if r.URL.Path == settings.AdminPathFamilyExport {
+		return &steadyWriter{ResponseWriter: w, window: readWindow}
+	}
+	return &steadyWriter{ResponseWriter: w, window: writeWindow}
 }
+
+func (s *steadyWriter) WriteHeader(status int) {
+	extendWriteBy(s.ResponseWriter, s.window)
+	s.ResponseWriter.WriteHeader(status)
+}
+
+func (s *steadyWriter) Write(p []byte) (int, error) {
+	extendWriteBy(s.ResponseWriter, s.window)
+	s.bytes += len(p)
+	return s.ResponseWriter.Write(p)
+}
+
+func (s *steadyWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // writeWindow is how long a client may take for one part of an answer.
 const writeWindow = 10 * time.Second
-
-// windowOf returns how long a client may take for one part of the answer to a request. The reader of an export is often an import,
-// which may itself wait for that long.
-func windowOf(r *http.Request) time.Duration {
-	if r.URL.Path == settings.AdminPathFamilyExport {
-		return readWindow
-	}
-	return writeWindow
-}
 
 func extendWrite(w http.ResponseWriter) { extendWriteBy(w, writeWindow) }
 

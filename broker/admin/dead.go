@@ -30,7 +30,7 @@ type DeadLetterLister func(
 // declines them, because a client that does not know the member large_body would take an empty body
 // for the real one (T-26).
 func deadLetters(list DeadLetterLister) http.Handler {
-	selected := func(ctx context.Context, q *parameters, yield func(any) bool) error {
+	letters := func(ctx context.Context, q *parameters, yield func(any) bool) error {
 		family, selector, wanted := q.positive("family"), q.selector("selector", &route.Queue), q.largeBodies()
 		if q.wrong != nil {
 			return q.wrong
@@ -42,7 +42,7 @@ func deadLetters(list DeadLetterLister) http.Handler {
 			return yield(largeLetter{letter, body})
 		})
 	}
-	return pager[any]{key: "messages", failure: storageUnavailable, most: math.MaxUint64, list: selected}
+	return pager[any]{key: "messages", most: math.MaxUint64, list: letters}
 }
 
 // largeBodies returns the test for the messages whose large bodies the request wants.

@@ -24,7 +24,7 @@ func (o Options) familyPages() map[string]http.Handler {
 	m := o.Families.Manager
 	return map[string]http.Handler{
 		settings.AdminPathFamilyFreeze: o.familyChange(m.Freeze),
-		settings.AdminPathFamilyThaw:   http.HandlerFunc(o.thawFamily),
+		settings.AdminPathFamilyThaw:   slowEndpoint(o.thawFamily),
 		settings.AdminPathFamilyDrop:   o.familyChange(m.Drop),
 		settings.AdminPathFamilyExport: http.HandlerFunc(o.exportFamily),
 		settings.AdminPathFamilyImport: http.HandlerFunc(o.importFamily),
@@ -32,40 +32,37 @@ func (o Options) familyPages() map[string]http.Handler {
 }
 
 func familyNumber(r *http.Request) (uint32, *parameters) {
-	q := &parameters{}
-	q.Values, q.wrong = strictQuery(r)
+	q := strictQuery(r)
 	return q.positive("number"), q
 }
 
-func (o Options) familyChange(change func(family uint32) error) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+func (o Options) familyChange(change func(family uint32) error) slowEndpoint {
+	return func(r *http.Request) (any, error) {
 		family, q := familyNumber(r)
 		if q.wrong != nil {
-			q.wrong.refuse(w)
-			return
+			return nil, q.wrong
 		}
-		o.answerFamily(w, r, family, change(family), false)
+		return o.familyChanged(r, family, change(family))
 	}
 }
 
-func (o Options) thawFamily(w http.ResponseWriter, r *http.Request) {
+func (o Options) thawFamily(r *http.Request) (any, error) {
 	family, q := familyNumber(r)
 	empty := q.flag("empty")
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
-	o.answerFamily(w, r, family, o.Families.Manager.Thaw(family, empty), false)
+	return o.familyChanged(r, family, o.Families.Manager.Thaw(family, empty))
 }
 
 func (o Options) exportFamily(w http.ResponseWriter, r *http.Request) {
 	family, q := familyNumber(r)
 	if q.wrong != nil {
-		q.wrong.refuse(w)
+		refuseError(w, q.wrong)
 		return
 	}
 	export := func(ctx context.Context, out io.Writer) error { return o.Families.Manager.Export(ctx, family, out) }
-	writeCopy(w, r, o.Log.With("family", family), export, refuseFamily)
+	writeCopy(w, r, o.Log.With("family", family), export)
 }
 
 func (o Options) importFamily(w http.ResponseWriter, r *http.Request) {
@@ -77,47 +74,42 @@ func (o Options) importFamily(w http.ResponseWriter, r *http.Request) {
 		i.From = q.positive("from")
 	}
 	if q.wrong != nil {
-		q.wrong.refuse(w)
+		refuseError(w, q.wrong)
 		return
 	}
 	rows, err := o.Families.Manager.Import(r.Context(), family, i)
-	o.answerFamily(w, r, family, err, rows == 0)
+	extendWrite(w) // the import may have taken longer than the server allows a request
+	tenant, err := o.familyChanged(r, family, err)
+	tenant.ImportedEmpty = rows == 0
+	answerResult(w, tenant, err)
 }
 
-// answerFamily logs a change, and answers with the family as it is now.
-func (o Options) answerFamily(w http.ResponseWriter, r *http.Request, family uint32, err error, importedEmpty bool) {
-	extendWrite(w) // the change may have taken longer than the server allows a request
+// familyChanged logs a change, and returns the family as it is now.
+func (o Options) familyChanged(r *http.Request, family uint32, err error) (adminapi.Tenant, error) {
 	o.Log.Info("admin change", "path", r.URL.Path, "query", r.URL.Query().Encode(), "complete", err == nil, "remote", r.RemoteAddr)
 	if err != nil {
-		refuseFamily(w, err)
-		return
+		return adminapi.Tenant{}, familyError(err)
 	}
-	tenant := o.Families.Describe(family)
-	tenant.ImportedEmpty = importedEmpty
-	answerJSON(w, http.StatusOK, tenant)
+	return o.Families.Describe(family), nil
 }
 
-func refuseFamily(w http.ResponseWriter, err error) {
-	for _, known := range []struct {
-		error
-		status int
-		code   string
-	}{
-		{families.ErrUnknown, http.StatusBadRequest, "number.invalid"},
-		{families.ErrOldFormat, http.StatusConflict, "cluster.upgrading"},
-		{families.ErrBusy, http.StatusConflict, "family.busy"},
-		{families.ErrNotFrozen, http.StatusConflict, "family.not_frozen"},
-		{families.ErrNotEmpty, http.StatusConflict, "family.not_empty"},
-		{families.ErrEmpty, http.StatusConflict, "family.empty"},
-		{families.ErrInput, http.StatusUnprocessableEntity, "import.invalid"},
-		{families.ErrFrozen, http.StatusServiceUnavailable, "family.frozen"},
+// familyError turns the errors of package families into rejections.
+func familyError(err error) error {
+	for _, known := range []rejection{
+		{http.StatusBadRequest, "number.invalid", families.ErrUnknown},
+		{http.StatusConflict, "cluster.upgrading", families.ErrOldFormat},
+		{http.StatusConflict, "family.busy", families.ErrBusy},
+		{http.StatusConflict, "family.not_frozen", families.ErrNotFrozen},
+		{http.StatusConflict, "family.not_empty", families.ErrNotEmpty},
+		{http.StatusConflict, "family.empty", families.ErrEmpty},
+		{http.StatusUnprocessableEntity, "import.invalid", families.ErrInput},
+		{http.StatusServiceUnavailable, "family.frozen", families.ErrFrozen},
 	} {
 		if errors.Is(err, known.error) {
-			refuse(w, known.status, known.code, "", err.Error())
-			return
+			return &rejection{known.status, known.code, err}
 		}
 	}
-	refuseStorage(w, err)
+	return err
 }
 
 // livePaths have the parameter family, and need none of its stored data. They work while it is frozen.
@@ -129,15 +121,16 @@ var livePaths = []string{
 // serve passes a request to its page. One that uses a family's stored data is rejected while the family is frozen, because it would
 // find no data.
 func (f Families) serve(page http.Handler, w http.ResponseWriter, r *http.Request) {
-	family, wrong := positive(r.URL.Query(), "family")
+	q := queryOf(r)
+	family := q.positive("family")
 	usesData := slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, "family") && !slices.Contains(livePaths, r.URL.Path)
-	if f.Manager == nil || wrong != nil || !usesData {
+	if f.Manager == nil || q.wrong != nil || !usesData {
 		page.ServeHTTP(w, r)
 		return
 	}
 	ctx, leave, err := f.Manager.Enter(r.Context(), family)
 	if err != nil {
-		refuseFamily(w, err)
+		refuseError(w, familyError(err))
 		return
 	}
 	defer leave()

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -65,29 +64,11 @@ func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Con
 		case r.URL.Path == settings.AdminPathFamilyImport:
 			body := newSteadyBody(w, admitted)
 			admitted.Body = body
-			proxy.ServeHTTP(steadyResponse{w, windowOf(r)}, admitted)
+			proxy.ServeHTTP(steady(w, r), admitted)
 			_ = body.control.Flush() // discardRest may have to wait for the proxy's last read
 			body.discardRest()
 		default:
-			proxy.ServeHTTP(steadyResponse{w, windowOf(r)}, admitted)
+			proxy.ServeHTTP(steady(w, r), admitted)
 		}
 	})
 }
-
-// steadyResponse lets a forwarded answer take any time, as steadyWriter does.
-type steadyResponse struct {
-	http.ResponseWriter
-	window time.Duration
-}
-
-func (s steadyResponse) WriteHeader(status int) {
-	extendWriteBy(s.ResponseWriter, s.window)
-	s.ResponseWriter.WriteHeader(status)
-}
-
-func (s steadyResponse) Write(p []byte) (int, error) {
-	extendWriteBy(s.ResponseWriter, s.window)
-	return s.ResponseWriter.Write(p)
-}
-
-func (s steadyResponse) Unwrap() http.ResponseWriter { return s.ResponseWriter }

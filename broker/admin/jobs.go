@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"net/url"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -28,14 +27,12 @@ type JobControl struct {
 }
 
 // InvalidPolicy marks an error of SetPolicy as the caller's, so that it is answered with 400.
-func InvalidPolicy(err error) error { return &mistake{"policy", err} }
+func InvalidPolicy(err error) error { return invalid("policy", err) }
 
-func (c JobControl) configure(ctx context.Context, family uint32, query url.Values) (adminapi.Changed, error) {
-	q := &parameters{Values: query}
+func (c JobControl) configure(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
 	queue := q.route("route", &route.Queue)
 	var r wire.QueueConfigureRequest
-	r.Paused, r.HasPaused = q.Get("paused") == "true", q.Has("paused")
-	q.require(!r.HasPaused || r.Paused || q.Get("paused") == "false", "paused", "true or false")
+	r.Paused, r.HasPaused = q.flag("paused"), q.Has("paused")
 	r.Concurrency, r.HasConcurrency = setting[uint32](q, "concurrency", math.MaxUint32)
 	r.Rate, r.HasRate = setting[uint32](q, "rate", bounds.QueueRateMax)
 	r.RatePeriod, r.HasRatePeriod = setting[uint64](q, "rate_period_ms", bounds.QueueRatePeriodMsMax)
@@ -82,20 +79,15 @@ func (c JobControl) groups(_ context.Context, q *parameters, yield func(adminapi
 	return err
 }
 
-func (c JobControl) job(w http.ResponseWriter, r *http.Request) {
-	q := &parameters{Values: r.URL.Query()}
+func (c JobControl) job(r *http.Request) (any, error) {
+	q := queryOf(r)
 	family, queue, id := q.positive("family"), q.route("route", &route.Queue), q.number("id", 0)
 	q.require(q.Has("id"), "id", "a number")
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
 	job, err := c.Job(family, queue, id)
-	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
-		return
-	}
-	answerJSON(w, http.StatusOK, cutResult(job, math.MaxInt32))
+	return cutResult(job, math.MaxInt32), err
 }
 
 func (c JobControl) finished(ctx context.Context, q *parameters, yield func(adminapi.QueueJob) bool) error {

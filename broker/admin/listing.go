@@ -15,38 +15,35 @@ import (
 	"github.com/fitzwire/fitz/internal/plainjson"
 )
 
-const inventoryUnavailable = "inventory.unavailable"
+// listFunc yields the items that a query selects. It returns the mistake of the parameters, if they
+// have one, before it yields.
+type listFunc[T any] func(ctx context.Context, q *parameters, yield func(T) bool) error
 
-// listPage serves the items that a selector selects in a family.
-type listPage[T any] struct {
-	key       string // of the items in the answer
-	parameter string // that has the selector
-	failure   string // code of a listing that cannot begin
-	grammar   *pattern.Grammar
-	list      Lister[T]
-}
-
-func (p listPage[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	pager[T]{key: p.key, failure: p.failure, most: math.MaxUint64, list: p.selected}.ServeHTTP(w, r)
-}
-
-func (p listPage[T]) selected(ctx context.Context, q *parameters, yield func(T) bool) error {
-	family, selector := q.positive("family"), q.selector(p.parameter, p.grammar)
-	if q.wrong != nil {
-		return q.wrong
+// selected lists the items of a family that the selector in a parameter selects.
+func selected[T any](parameter string, g *pattern.Grammar, list Lister[T]) listFunc[T] {
+	return func(ctx context.Context, q *parameters, yield func(T) bool) error {
+		family, selector := q.positive("family"), q.selector(parameter, g)
+		if q.wrong != nil {
+			return q.wrong
+		}
+		return list(ctx, family, selector, yield)
 	}
-	return p.list(ctx, family, selector, yield)
+}
+
+// inventory serves a listing of what sessions hold, which is not in the store.
+func inventory[T any](key, parameter string, g *pattern.Grammar, list Lister[T]) http.Handler {
+	return pager[T]{key: key, inMemory: true, most: math.MaxUint64, list: selected(parameter, g, list)}
 }
 
 // byRoute serves a listing that is ordered by route, in pages if the request has a limit.
 func byRoute[T any](key string, g *pattern.Grammar, list Lister[T], routeOf func(T) string) http.Handler {
-	all := listPage[T]{key, "selector", storageUnavailable, g, list}
+	all := selected("selector", g, list)
 	resume := func(ctx context.Context, q *parameters, yield func(T) bool) error {
 		if !q.Has("after") {
-			return all.selected(ctx, q, yield)
+			return all(ctx, q, yield)
 		}
 		after, passed := q.route("after", g), false
-		return all.selected(ctx, q, func(item T) bool {
+		return all(ctx, q, func(item T) bool {
 			if !passed {
 				r, _ := g.ParseRoute(routeOf(item)) // a domain lists only valid routes
 				passed = r.Path() > after.Path()
@@ -54,28 +51,27 @@ func byRoute[T any](key string, g *pattern.Grammar, list Lister[T], routeOf func
 			return !passed || yield(item)
 		})
 	}
-	return pager[T]{key: key, failure: storageUnavailable, most: math.MaxUint64, cursor: routeOf, list: resume}
+	return pager[T]{key: key, most: math.MaxUint64, cursor: routeOf, list: resume}
 }
 
 // paged serves a listing in pages of at most admin_page_items_max items.
-func paged[T any](key string, list func(context.Context, *parameters, func(T) bool) error, cursor func(T) string) http.Handler {
-	return pager[T]{key: key, failure: storageUnavailable, most: bounds.AdminPageItemsMax, cursor: cursor, list: list}
+func paged[T any](key string, list listFunc[T], cursor func(T) string) http.Handler {
+	return pager[T]{key: key, most: bounds.AdminPageItemsMax, cursor: cursor, list: list}
 }
 
 // pager serves one page of a listing.
 type pager[T any] struct {
-	key     string         // of the items in the answer
-	failure string         // code of a listing that cannot begin
-	most    uint64         // items, whatever the limit of the request
-	cursor  func(T) string // what continues the listing after an item; nil if nothing does
-	// list returns the mistake of the parameters, if they have one, before it yields.
-	list func(ctx context.Context, q *parameters, yield func(T) bool) error
+	key      string         // of the items in the answer
+	inMemory bool           // the items are not in the store
+	most     uint64         // items, whatever the limit of the request
+	cursor   func(T) string // what continues the listing after an item; nil if nothing does
+	list     listFunc[T]
 }
 
 // ServeHTTP streams the items: memory is bounded by one of them, and a client that reads slowly holds no lock.
 func (p pager[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	q := &parameters{Values: r.URL.Query()}
-	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(&steadyWriter{w: w, window: writeWindow}), limit: p.most, resumable: p.cursor != nil}
+	q := queryOf(r)
+	stream := &listing{key: p.key, w: w, out: bufio.NewWriter(steady(w, r)), limit: p.most, resumable: p.cursor != nil}
 	if q.Has("limit") {
 		stream.limit = min(p.most, uint64(q.positive("limit")))
 	}
@@ -86,18 +82,15 @@ func (p pager[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return added
 	})
-	var wrong *mistake
-	switch {
+	switch _, rejected := errors.AsType[*rejection](err); {
 	case err == nil && stream.failed == nil:
 		stream.end()
 	case stream.begun:
 		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete
-	case errors.As(err, &wrong):
-		wrong.refuse(w)
-	case p.failure == storageUnavailable:
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+	case p.inMemory && !rejected:
+		refuse(w, http.StatusServiceUnavailable, "inventory.unavailable", "", "inventory unavailable")
 	default:
-		refuse(w, http.StatusServiceUnavailable, p.failure, "", "inventory unavailable")
+		refuseError(w, err)
 	}
 }
 

@@ -22,13 +22,11 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 
 func (o Options) livePages() map[string]http.Handler {
 	return map[string]http.Handler{
-		settings.AdminPathPage:       file{"text/html", page.Document},
-		settings.AdminPathPageScript: file{"text/javascript", page.Script},
-		settings.AdminPathPageStyle:  file{"text/css", page.Style},
-		settings.AdminPathPageIcon:   file{"image/svg+xml", page.Icon},
-		settings.AdminPathPageAccess: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			answerJSON(w, http.StatusOK, o.Access(holderOf(r)))
-		}),
+		settings.AdminPathPage:        file{"text/html", page.Document},
+		settings.AdminPathPageScript:  file{"text/javascript", page.Script},
+		settings.AdminPathPageStyle:   file{"text/css", page.Style},
+		settings.AdminPathPageIcon:    file{"image/svg+xml", page.Icon},
+		settings.AdminPathPageAccess:  endpoint(func(r *http.Request) (any, error) { return o.Access(holderOf(r)), nil }),
 		settings.AdminPathPageSession: http.HandlerFunc(o.pageSession),
 	}
 }

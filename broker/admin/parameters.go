@@ -1,25 +1,48 @@
 package admin
 
 import (
-	"cmp"
 	"encoding/base64"
 	"fmt"
 	"math"
+	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
 // parameters reads a query and keeps its first mistake. Once there is one, no result may be used.
 type parameters struct {
 	url.Values
-	wrong *mistake
+	wrong error
+}
+
+func queryOf(r *http.Request) *parameters { return &parameters{Values: r.URL.Query()} }
+
+// strictQuery returns the parameters of a change. It rejects what it does not understand, because that part may be the
+// one that limits the change, such as dry_run.
+func strictQuery(r *http.Request) *parameters {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	for name, values := range query {
+		if len(values) > 1 || !slices.Contains(settings.AdminPaths[r.URL.Path].Parameters, name) {
+			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
+		}
+	}
+	q := &parameters{Values: query}
+	q.check("query", err)
+	return q
+}
+
+// invalid returns the rejection of a parameter that is missing or wrong.
+func invalid(name string, err error) error {
+	return &rejection{http.StatusBadRequest, name + ".invalid", err}
 }
 
 func (q *parameters) check(name string, err error) {
 	if err != nil && q.wrong == nil {
-		q.wrong = &mistake{name, err}
+		q.wrong = invalid(name, err)
 	}
 }
 
@@ -30,10 +53,11 @@ func (q *parameters) require(valid bool, name, form string) {
 	}
 }
 
+// positive returns a parameter that is a number from 1 on.
 func (q *parameters) positive(name string) uint32 {
-	n, wrong := positive(q.Values, name)
-	q.wrong = cmp.Or(q.wrong, wrong)
-	return n
+	n, err := strconv.ParseUint(q.Get(name), 10, 32)
+	q.require(err == nil && n > 0, name, "a number, at least 1")
+	return uint32(n)
 }
 
 // flag returns a parameter that is true or false, or false if it is absent.

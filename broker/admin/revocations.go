@@ -22,54 +22,50 @@ type Revocations struct {
 
 func (v Revocations) pages() map[string]http.Handler {
 	return map[string]http.Handler{
-		settings.AdminPathRevocations:      http.HandlerFunc(v.list),
-		settings.AdminPathRevocationAdd:    http.HandlerFunc(v.add),
-		settings.AdminPathRevocationRemove: http.HandlerFunc(v.remove),
+		settings.AdminPathRevocations:      slowEndpoint(v.list),
+		settings.AdminPathRevocationAdd:    slowEndpoint(v.add),
+		settings.AdminPathRevocationRemove: slowEndpoint(v.remove),
 	}
 }
 
-func (v Revocations) list(w http.ResponseWriter, r *http.Request) {
-	family, wrong := positive(r.URL.Query(), "family")
-	if wrong != nil {
-		wrong.refuse(w)
-		return
+func (v Revocations) list(r *http.Request) (any, error) {
+	q := queryOf(r)
+	family := q.positive("family")
+	if q.wrong != nil {
+		return nil, q.wrong
 	}
 	all, err := v.List(family)
-	answerRevocation(w, adminapi.Revocations{Revocations: all}, err)
+	return adminapi.Revocations{Revocations: all}, revocationError(err)
 }
 
-func (v Revocations) add(w http.ResponseWriter, r *http.Request) {
+func (v Revocations) add(r *http.Request) (any, error) {
 	target, q := revocationTarget(r)
 	var duration time.Duration
 	if q.Has("seconds") {
 		duration = time.Duration(q.positive("seconds")) * time.Second
 	}
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
 	revoked, err := v.Add(target, duration)
-	answerRevocation(w, revoked, err)
+	return revoked, revocationError(err)
 }
 
-func (v Revocations) remove(w http.ResponseWriter, r *http.Request) {
+func (v Revocations) remove(r *http.Request) (any, error) {
 	target, q := revocationTarget(r)
 	if q.wrong != nil {
-		q.wrong.refuse(w)
-		return
+		return nil, q.wrong
 	}
 	found, err := v.Remove(target)
 	if err == nil && !found {
-		refuse(w, http.StatusNotFound, "revocation.unknown", "", "the family has no such revocation")
-		return
+		return nil, &rejection{http.StatusNotFound, "revocation.unknown", errors.New("the family has no such revocation")}
 	}
-	answerRevocation(w, adminapi.Changed{Count: 1}, err)
+	return adminapi.Changed{Count: 1}, revocationError(err)
 }
 
 // revocationTarget reads the parameters that name a revocation.
 func revocationTarget(r *http.Request) (revocation.Target, *parameters) {
-	q := &parameters{}
-	q.Values, q.wrong = strictQuery(r)
+	q := strictQuery(r)
 	t := revocation.Target{Family: q.positive("family"), Claim: q.Get("claim"), Value: q.Get("value")}
 	q.require(t.Claim == revocation.Subject || t.Claim == revocation.TokenID, "claim", "sub or jti")
 	q.require(t.Value != "" && len(t.Value) <= bounds.RevocationValueBytesMax, "value",
@@ -77,18 +73,15 @@ func revocationTarget(r *http.Request) (revocation.Target, *parameters) {
 	return t, q
 }
 
-func answerRevocation(w http.ResponseWriter, result any, err error) {
-	extendWrite(w) // the store may have taken longer than the server allows a request
+// revocationError turns the errors of package revocation into rejections.
+func revocationError(err error) error {
 	switch {
-	case err == nil:
-		answerJSON(w, http.StatusOK, result)
 	case errors.Is(err, revocation.ErrFamily):
-		(&mistake{"family", err}).refuse(w)
+		return invalid("family", err)
 	case errors.Is(err, revocation.ErrFull):
-		refuse(w, http.StatusConflict, "revocation.limit", "", err.Error())
+		return &rejection{http.StatusConflict, "revocation.limit", err}
 	case errors.Is(err, revocation.ErrOldFormat):
-		refuse(w, http.StatusConflict, "cluster.upgrading", "", err.Error())
-	default:
-		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
+		return &rejection{http.StatusConflict, "cluster.upgrading", err}
 	}
+	return err
 }

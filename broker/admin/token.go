@@ -10,13 +10,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// Codes and headers of a request without the admin token.
-const (
-	tokenInvalid = "token.invalid"
-	challenge    = `Bearer realm="fitz admin"`
-	scheme       = "Bearer "
-)
-
 // tokenHash is the SHA-256 of a token. Comparing hashes takes as long for a wrong token as for a
 // nearly right one.
 type tokenHash [sha256.Size]byte
@@ -90,6 +83,7 @@ func shownToken(r *http.Request) tokenHash {
 
 // bearerToken returns the token of the Authorization header.
 func bearerToken(r *http.Request) (string, bool) {
+	const scheme = "Bearer "
 	given := r.Header.Values("Authorization")
 	if len(given) != 1 || len(given[0]) < len(scheme) || !strings.EqualFold(given[0][:len(scheme)], scheme) {
 		return "", false
@@ -108,10 +102,4 @@ func offeredToken(r *http.Request) (string, bool) {
 	name, encoded, _ := strings.Cut(r.Header.Get(protocolHeader), ",")
 	token, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(encoded))
 	return string(token), name == tokenProtocol && err == nil
-}
-
-// unauthorized refuses a request without the token.
-func unauthorized(w http.ResponseWriter, text string) {
-	w.Header().Set("WWW-Authenticate", challenge)
-	refuse(w, http.StatusUnauthorized, tokenInvalid, "", text)
 }
