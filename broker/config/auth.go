@@ -104,13 +104,12 @@ func (b *builder) keySets() map[string]string {
 	s := settings.SettingJwks
 	sets := map[string]string{}
 	for _, p := range b.pairsOf(s) {
-		if p.value == "" {
+		switch {
+		case p.value == "":
 			b.problem(p.from, "%s: an issuer without a file or URL", s.Name)
-			continue
-		}
-		if strings.Contains(p.value, "://") {
+		case strings.Contains(p.value, "://"):
 			sets[p.name] = input.Clean(p.value)
-		} else {
+		default:
 			sets[p.name] = b.path(s.Name, given{text: p.value, from: p.from})
 		}
 	}
@@ -128,15 +127,14 @@ func (b *builder) families() uint32 {
 	most := b.config.Limits.FamiliesMax
 	switch {
 	case b.missing(settings.SettingFamilies):
-		return uint32(most)
 	case err != nil:
 		b.problem(v.from, "%s: %v", settings.SettingFamilies.Name, err)
-		return uint32(most)
 	case n < 1 || n > most:
 		b.problem(v.from, "%s: %d is not from 1 to families_max %d", settings.SettingFamilies.Name, n, most)
-		return uint32(most)
+	default:
+		return uint32(n)
 	}
-	return uint32(n)
+	return uint32(most)
 }
 
 // highestFamily turns the public broker's list of families, such as 1,2,3, into a count. It returns
@@ -190,14 +188,14 @@ func (b *builder) checkTokens() {
 	}
 	listener := b.config.Listeners[i].AuthFrom
 	if sets, _ := b.lookup(settings.SettingJwks); !keys && len(sets.pairs) == 0 { // wrong entries are reported already
-		b.problem(orPlace(b.config.AuthFrom, listener), "a token listener needs an entry in %s, %s or %s",
+		b.problem(cmp.Or(b.config.AuthFrom, listener), "a token listener needs an entry in %s, %s or %s",
 			settings.SettingHmacSecret.Name, settings.SettingHmacSecretFile.Name, settings.SettingJwks.Name)
 	}
 	if v, _ := b.lookup(settings.SettingFamilyMap); len(v.pairs) == 0 && !b.missing(settings.SettingFamilyMap) {
-		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingFamilyMap.Name)
+		b.problem(cmp.Or(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingFamilyMap.Name)
 	}
 	if v, _ := b.lookup(settings.SettingAudiences); len(c.Audiences) == 0 && !b.missing(settings.SettingAudiences) {
-		b.problem(orPlace(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingAudiences.Name)
+		b.problem(cmp.Or(v.from, listener), "a token listener needs an entry in %s: every token would be rejected", settings.SettingAudiences.Name)
 	}
 }
 

@@ -61,7 +61,7 @@ func CheckNodeName(name string) error {
 
 // cluster reads the cluster settings. checkCluster validates them against the rest of the configuration.
 func (b *builder) cluster() {
-	b.config.CertDir, b.config.CertNodes = b.flags.certs.Dir, b.flags.certs.Names
+	b.config.CertDir, b.config.CertNodes = b.flags.Cluster.Certs.Dir, b.flags.Cluster.Certs.Names
 	nodes := b.clusterNodes()
 	node, listen := b.setting(settings.SettingClusterNode), b.setting(settings.SettingClusterListen)
 	ca, cert := b.setting(settings.SettingClusterTlsCa), b.setting(settings.SettingClusterTlsCert)

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/stream"
+	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -237,10 +239,8 @@ func (b *builder) find(typ, flag, env string, aliases []string, key string) (giv
 			return given{text: v, list: cleanedItems(typ, v), from: name}, true
 		}
 	}
-	if v, ok := b.file.values[key]; ok {
-		return v, true
-	}
-	return given{}, false
+	v, ok := b.file.values[key]
+	return v, ok
 }
 
 // pairsIn splits NAME=VALUE at the first equals sign, or the last one where values are numbers. An item without one is a pair without a
@@ -259,10 +259,7 @@ func pairsIn(items []string, from string, numbers bool) []pair {
 
 // pairsOf returns the entries of a map. Mistakes are reported without the text of the entry, which may hold a secret of a URL.
 func (b *builder) pairsOf(s settings.Setting) []pair {
-	v, ok := b.lookup(s)
-	if !ok {
-		return nil
-	}
+	v, _ := b.lookup(s)
 	seen := map[string]bool{}
 	var right []pair
 	var texts []string
@@ -337,14 +334,7 @@ func (b *builder) secret(s settings.Setting) given {
 	return v
 }
 
-func (b *builder) enum(s settings.Setting) string {
-	v := b.setting(s)
-	if !slices.Contains(s.Values, v.text) {
-		b.problem(v.from, "%s %q is not one of %s", s.Name, v.text, strings.Join(s.Values, ", "))
-		return s.Default
-	}
-	return v.text
-}
+func (b *builder) enum(s settings.Setting) string { return b.oneOf(s, s.Name, b.setting(s)) }
 
 func (b *builder) boolean(s settings.Setting) bool {
 	v := b.setting(s)
@@ -362,7 +352,7 @@ func (b *builder) build() {
 	hello := b.hello(b.setting(settings.SettingHello))
 	c.values[settings.SettingHello.Name] = helloText(hello)
 	c.InsecureAnonymous = b.boolean(settings.SettingInsecureAnonymous)
-	key := b.flags.key // at most one command is set
+	key := b.flags.Key // at most one command is set
 	c.KeyPath, c.KeyHost = key.New.Name+key.Show.File, key.New.Host+key.Show.Host
 	c.ExitWithStdin = b.boolean(settings.SettingExitWithStdin)
 	c.AddressesFile = b.setting(settings.SettingAddressesFile).text
@@ -410,7 +400,7 @@ func (b *builder) build() {
 func (b *builder) origins() {
 	v := b.setting(settings.SettingWebsocketOrigins)
 	for _, text := range v.list {
-		origin, err := normalizeOrigin(strings.TrimSuffix(text, "/")) // as an address bar shows it
+		origin, err := transport.NormalizeOrigin(strings.TrimSuffix(text, "/")) // as an address bar shows it
 		if err != nil {
 			b.problem(v.from, "%s: %v", settings.SettingWebsocketOrigins.Name, err)
 			continue
@@ -433,11 +423,8 @@ func (b *builder) hello(v given) session.Hello {
 func (b *builder) aliases() {
 	for _, a := range settings.Aliases {
 		v := b.env(a.Name)
-		if v == "" {
-			continue
-		}
 		switch {
-		case a.WaitsFor == "":
+		case v == "", a.WaitsFor == "":
 		case a.Refuse != "" && strings.EqualFold(v, a.Refuse):
 			b.problem(a.Name, "this build does not have %s", a.WaitsFor)
 		default:
@@ -523,7 +510,7 @@ func (b *builder) fileListener(l fileListener, standard Listener) {
 	l.Auth.text = spelled(settings.SettingAuth.Values, l.Auth.text)
 	switch {
 	case !slices.Contains(kinds, l.Transport.text):
-		b.problem(orPlace(l.Transport.from, where), "transport %q is not tcp, unix, quic, websocket or admin", l.Transport.text)
+		b.problem(cmp.Or(l.Transport.from, where), "transport %q is not tcp, unix, quic, websocket or admin", l.Transport.text)
 		return
 	case l.Address.text == "":
 		b.problem(where, "listener without an address")
@@ -556,13 +543,6 @@ func (b *builder) fileListener(l fileListener, standard Listener) {
 	default:
 		b.add(listener, l.Address.text)
 	}
-}
-
-func orPlace(place, otherwise string) string {
-	if place != "" {
-		return place
-	}
-	return otherwise
 }
 
 // add parses the address of a listener and keeps it.

@@ -106,8 +106,7 @@ func readFile(path string, problems *Problems) *file {
 
 // reason is an error without the path that is printed beside it.
 func reason(err error) string {
-	var path *fs.PathError
-	if errors.As(err, &path) {
+	if path, is := errors.AsType[*fs.PathError](err); is {
 		return path.Err.Error()
 	}
 	return err.Error()
@@ -158,16 +157,14 @@ func (r *reader) entries(n *yaml.Node, what string, f func(key string, at, value
 		switch {
 		case key.Kind != yaml.ScalarNode || key.Tag != tagText && key.Tag != "!!int": // a tenant may be named 1234
 			r.problem(key, "a key must be text")
-			continue
 		case seen[key.Value] != 0:
 			r.problem(key, "%s is repeated, first in line %d", key.Value, seen[key.Value])
-			continue
 		case value.Kind == yaml.AliasNode || value.Anchor != "":
 			r.problem(value, "%s: anchors and aliases are not supported", key.Value)
-			continue
+		default:
+			seen[key.Value] = key.Line
+			f(key.Value, key, value)
 		}
-		seen[key.Value] = key.Line
-		f(key.Value, key, value)
 	}
 }
 
@@ -178,28 +175,22 @@ func (r *reader) root(n *yaml.Node) {
 	r.mapping(n, "the file", func(key string, at, value *yaml.Node) {
 		before := len(*r.problems)
 		defer func() { r.out.wrong[key] = len(*r.problems) > before }()
-		if key == keyListeners {
+		listener := slices.IndexFunc(settings.Listeners, func(l settings.Listener) bool { return l.Name == key })
+		setting := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Name == key })
+		switch {
+		case key == keyListeners:
 			r.listenerList(value)
-			return
-		}
-		if key == keyCluster {
+		case key == keyCluster:
 			r.section(key, value)
-			return
-		}
-		if i := slices.IndexFunc(settings.Listeners, func(l settings.Listener) bool { return l.Name == key }); i >= 0 {
-			if value.Tag == "!!bool" && isOff(value.Value) {
-				r.out.values[key] = given{text: AddressOff, from: r.place(value)}
-				return
-			}
-			r.scalar(key, value, "!!str", "text such as "+settings.Listeners[i].Address)
-			return
-		}
-		i := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Name == key })
-		if i < 0 || key == settings.SettingConfig.Name {
+		case listener >= 0 && value.Tag == "!!bool" && isOff(value.Value):
+			r.out.values[key] = given{text: AddressOff, from: r.place(value)}
+		case listener >= 0:
+			r.scalar(key, value, "!!str", "text such as "+settings.Listeners[listener].Address)
+		case setting >= 0 && key != settings.SettingConfig.Name:
+			r.setting(settings.All[setting], value)
+		default:
 			r.unknownKey(at, rootKeys()...)
-			return
 		}
-		r.setting(settings.All[i], value)
 	})
 }
 
@@ -298,7 +289,8 @@ func (r *reader) word(s settings.Setting, key string, n *yaml.Node) (given, bool
 	return r.text(key, n, tagText, "one of "+strings.Join(s.Values, ", "))
 }
 
-// text returns a scalar of that type.
+// text returns a scalar of that type. For anything else it reports a problem, and returns a value
+// that was not given.
 func (r *reader) text(key string, n *yaml.Node, tag, form string) (given, bool) {
 	if n.Kind != yaml.ScalarNode || !fits(n, tag) || n.Value == "" {
 		if form == "text" && n.Value != "" && !isEmpty(n) {
@@ -373,9 +365,7 @@ func (r *reader) listenerKey(l *fileListener, key string, at, value *yaml.Node) 
 	case target == nil:
 		r.unknownKey(at, "transport", "address", "auth", "hello", "tls", "mode")
 	default:
-		if v, ok := r.text(key, value, "!!str", "text"); ok {
-			*target = v
-		}
+		*target, _ = r.text(key, value, "!!str", "text")
 	}
 }
 
@@ -391,15 +381,10 @@ func (r *reader) listenerTLS(t *fileTLS, n *yaml.Node) {
 			r.unknownKey(at, "cert", "key", "client_ca", "client_auth", "min_version")
 			return
 		}
-		var v given
-		var ok bool
 		if s := tlsSettings[slices.Index(t.parts.all(), part)]; s.Type == "enum" {
-			v, ok = r.word(s, key, value)
+			*part, _ = r.word(s, key, value)
 		} else {
-			v, ok = r.text(key, value, tagText, "text")
-		}
-		if ok {
-			*part = v
+			*part, _ = r.text(key, value, tagText, "text")
 		}
 	})
 	if n.Kind != yaml.MappingNode {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -9,13 +10,10 @@ import (
 
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/session"
-	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/input"
 )
-
-func normalizeOrigin(text string) (string, error) { return transport.NormalizeOrigin(text) }
 
 // parseHello reads the setting `hello` (compat.md section 2).
 func parseHello(text string) (session.Hello, error) {
@@ -42,17 +40,8 @@ func parseHello(text string) (session.Hello, error) {
 func (b *builder) limits() {
 	set := map[string]string{} // name to place
 	apply := func(name, value, from string) {
-		if err := unknownLimit(name); err != nil {
-			b.problem(from, "%v", err)
-			return
-		}
 		n, err := limitValue(name, value)
-		switch {
-		case err != nil:
-			err = fmt.Errorf("limit %s: %w", name, err)
-		case strings.HasSuffix(name, "_ms") && n > longestMs:
-			err = fmt.Errorf("limit %s: %d is too long", name, n)
-		default:
+		if err == nil {
 			err = b.setLimit(name, n, from)
 		}
 		if err != nil {
@@ -159,7 +148,7 @@ func (b *builder) checkLimits(set map[string]string) {
 		a, _ := l.Get(low)
 		z, _ := l.Get(high)
 		if a >= z {
-			b.problem(orPlace(orPlace(set[low], set[high]), "limits"), "limit %s %d must be below %s %d", low, a, high, z)
+			b.problem(cmp.Or(set[low], set[high], "limits"), "limit %s %d must be below %s %d", low, a, high, z)
 		}
 	}
 	below("session_read_pause_frames", "session_answer_frames_max") // W-81: a client that reads never meets the answers limit
@@ -167,7 +156,7 @@ func (b *builder) checkLimits(set map[string]string) {
 	// A client gives up a peer that is silent, and what it holds there, after a peer timeout, which follows the heartbeat. Were the broker the
 	// first to do so, others could be granted what the client still believes to hold (W-66, L-96).
 	if silence := peer.TimeoutMs(l.HeartbeatMs); l.SessionIdleMs <= silence {
-		b.problem(orPlace(orPlace(set["session_idle_ms"], set["heartbeat_ms"]), "limits"),
+		b.problem(cmp.Or(set["session_idle_ms"], set["heartbeat_ms"], "limits"),
 			"limit session_idle_ms %d must be above %d, the time after which clients give up on a silent broker with heartbeat_ms %d", l.SessionIdleMs, silence, l.HeartbeatMs)
 	}
 	below("frame_recv_max", "inbound_total_bytes_max")

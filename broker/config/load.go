@@ -18,13 +18,9 @@ import (
 
 // flags are the flags that were given, by name.
 type flags struct {
-	values  map[string][]string
-	action  Action
-	dir     string // argument of check, restore, salvage and cluster init
-	restore restoreCommand
-	salvage salvageCommand
-	certs   certsCommand
-	key     keyCommand
+	values   map[string][]string
+	action   Action
+	commands // with the arguments of the one that was given
 }
 
 // Flags that are no settings.
@@ -93,8 +89,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir := given.Check.Dir + given.Restore.Dir + given.Salvage.New + given.Cluster.Init.Dir // at most one is set
-	return collect(line.Elem(), &flags{action: action, dir: dir, restore: given.Restore, salvage: given.Salvage, certs: given.Cluster.Certs, key: given.Key})
+	return collect(line.Elem(), &flags{action: action, commands: *given})
 }
 
 // commandLine returns a struct type with one field for each flag, as kong wants it.

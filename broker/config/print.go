@@ -49,22 +49,15 @@ func (c *Config) Print(w io.Writer) error {
 
 // printed returns a value as YAML; empty when there is none.
 func printed(s settings.Setting, value string) string {
-	switch s.Type {
-	case typeList:
+	switch {
+	case s.Type == typeList:
 		return "[" + value + "]"
-	case typeTextMap, typeNumberMap:
-		if value == "" {
-			return ""
-		}
-		return "{" + value + "}"
-	case "bool", "number":
+	case value == "", s.Type == "bool", s.Type == "number":
 		return value
-	default:
-		if value == "" {
-			return ""
-		}
-		return strconv.Quote(value)
+	case s.Type == typeTextMap, s.Type == typeNumberMap:
+		return "{" + value + "}"
 	}
+	return strconv.Quote(value)
 }
 
 // printListeners writes the listeners of the list in the file.

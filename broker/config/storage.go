@@ -24,9 +24,11 @@ func (b *builder) storage() {
 	c := b.config
 	c.Storage, c.StreamErrorForm = b.enum(settings.SettingStorage), b.enum(settings.SettingStreamErrorForm)
 	state, _, _ := strings.Cut(b.env(stateDirectory), ":")
+	// At most one command is set.
+	argument := b.flags.Check.Dir + b.flags.Restore.Dir + b.flags.Salvage.New + b.flags.Cluster.Init.Dir
 	switch named := b.setting(settings.SettingDataDir); {
-	case b.flags.dir != "":
-		c.DataDir = b.flags.dir
+	case argument != "":
+		c.DataDir = argument
 	case named.text != "":
 		c.DataDir, c.DataDirFrom = named.text, named.from
 	case state != "":
@@ -34,8 +36,8 @@ func (b *builder) storage() {
 	default:
 		c.DataDir = defaultDataDir
 	}
-	c.Backup, c.BackupIdentities = b.flags.restore.File, b.flags.restore.IdentityFiles
-	c.SalvageFrom, c.KeepOlder = b.flags.salvage.Dir, b.flags.salvage.KeepOlder
+	c.Backup, c.BackupIdentities = b.flags.Restore.File, b.flags.Restore.IdentityFiles
+	c.SalvageFrom, c.KeepOlder = b.flags.Salvage.Dir, b.flags.Salvage.KeepOlder
 	for _, p := range b.pairsOf(settings.SettingStreamRetention) {
 		rule, err := stream.ParseRule(p.name, p.value)
 		if err != nil {

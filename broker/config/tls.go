@@ -133,12 +133,10 @@ func (b *builder) oneOf(s settings.Setting, name string, v given) string {
 // listenerTLS is the TLS of a listener of the file.
 func (b *builder) listenerTLS(l fileListener, standard *TLS) *TLS {
 	switch {
-	case l.tls.from == "" && l.Transport.text == TransportAdmin:
+	case l.tls.from == "" && l.Transport.text == TransportAdmin, l.tls.off:
 		return nil
 	case l.tls.from == "":
 		return standard
-	case l.tls.off:
-		return nil
 	default:
 		return b.tls(l.tls.parts, l.tls.from, "")
 	}

@@ -74,33 +74,36 @@ func isOff(text string) bool {
 	return err == nil && !on && input.Clean(text) != "0" // which could be meant as a port
 }
 
-// limitValue reads the value of a limit in the limit's unit.
-func limitValue(name, text string) (int64, error) {
-	var unit string
-	if at := slices.IndexFunc(bounds.All, func(b bounds.Bound) bool { return b.Name == name }); at >= 0 {
-		unit = bounds.All[at].Unit
-	}
-	switch {
-	case strings.HasSuffix(name, "_ms"):
-		return input.DurationIn(text, time.Millisecond)
-	case unit == "s":
-		return input.DurationIn(text, time.Second)
-	case strings.Contains(name, "_bytes"), strings.HasPrefix(unit, "bytes"):
-		return input.Size(text)
-	}
-	return input.Number(text)
-}
-
-// unknownLimit returns an error that suggests the nearest name if there is no limit of that name.
-func unknownLimit(name string) error {
+// limitValue reads the value of a limit in the limit's unit. For an unknown limit its error suggests
+// the nearest name.
+func limitValue(name, text string) (n int64, err error) {
 	var names []string
+	var unit string
 	for _, b := range bounds.All {
 		names = append(names, b.Name)
+		if b.Name == name {
+			unit = b.Unit
+		}
 	}
-	if slices.Contains(names, name) || slices.Contains(removedLimits, name) {
-		return nil
+	switch {
+	case !slices.Contains(names, name) && !slices.Contains(removedLimits, name):
+		return 0, fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
+	case strings.HasSuffix(name, "_ms"):
+		n, err = input.DurationIn(text, time.Millisecond)
+		if err == nil && n > longestMs {
+			err = fmt.Errorf("%d is too long", n)
+		}
+	case unit == "s":
+		n, err = input.DurationIn(text, time.Second)
+	case strings.Contains(name, "_bytes"), strings.HasPrefix(unit, "bytes"):
+		n, err = input.Size(text)
+	default:
+		n, err = input.Number(text)
 	}
-	return fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
+	if err != nil {
+		return 0, fmt.Errorf("limit %s: %w", name, err)
+	}
+	return n, nil
 }
 
 // rootKeys returns the keys at the top of the configuration file.
