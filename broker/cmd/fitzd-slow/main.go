@@ -10,7 +10,6 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"os/signal"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -64,12 +63,9 @@ func main() {
 	go func() {
 		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 			if err := f.set(lines.Text()); err != nil {
-				p.Complain(os.Stderr, err)
-				os.Exit(program.ExitConfig)
+				os.Exit(p.Fail(os.Stderr, program.ExitConfig, err))
 			}
 		}
 	}()
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, program.Signals()...)
-	os.Exit(p.Run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, signals))
+	os.Exit(p.Run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, program.Signals()))
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/embedded"
@@ -21,15 +22,13 @@ import (
 func host(p *program.Program, socket string, o embedded.Options, stderr io.Writer, signals <-chan os.Signal) int {
 	listener, err := transport.ListenUnix(socket, 0o600)
 	if err != nil {
-		p.Complain(stderr, err)
-		return program.ExitConfig
+		return p.Fail(stderr, program.ExitConfig, err)
 	}
 	defer listener.Close()
 	o.Logger = slog.New(slog.NewTextHandler(stderr, nil))
 	hub, b, err := embedded.StartWith(context.Background(), o, append(p.Options, broker.WithAddress(settings.SettingUnix.Name, socket))...)
 	if err != nil {
-		p.Complain(stderr, err)
-		return program.ExitConfig
+		return p.Fail(stderr, program.ExitConfig, err)
 	}
 	if p.Started != nil {
 		defer p.Started(b)()
@@ -61,17 +60,15 @@ func host(p *program.Program, socket string, o embedded.Options, stderr io.Write
 
 // bridge copies both directions, and passes on the end of each.
 func bridge(a, b net.Conn) {
-	done := make(chan struct{})
 	pass := func(to, from net.Conn) {
 		if _, err := io.Copy(to, from); err != nil {
 			_, _ = to.Close(), from.Close()
 		}
 		_ = to.(interface{ CloseWrite() error }).CloseWrite()
-		done <- struct{}{}
 	}
-	go pass(a, b)
-	go pass(b, a)
-	<-done
-	<-done
+	var other sync.WaitGroup
+	other.Go(func() { pass(a, b) })
+	pass(b, a)
+	other.Wait()
 	_, _ = a.Close(), b.Close()
 }

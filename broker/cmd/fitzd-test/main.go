@@ -14,13 +14,11 @@ package main
 
 import (
 	"cmp"
-	crand "crypto/rand"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,9 +33,7 @@ import (
 
 func main() {
 	program.IgnoreHangup()
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, program.Signals()...)
-	os.Exit(run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, signals))
+	os.Exit(run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, program.Signals()))
 }
 
 // own are the flags that fitzd does not have.
@@ -53,8 +49,7 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 	p := program.Program{Name: "fitzd-test"}
 	flags, rest, err := parse(args)
 	if err != nil {
-		p.Complain(stderr, err)
-		return program.ExitConfig
+		return p.Fail(stderr, program.ExitConfig, err)
 	}
 	hosted := embedded.Options{Flags: slices.Clone(rest)}
 	if dir := env("FITZ_STORAGE_PATH"); dir != "" { // as a flag, so that a scenario may still choose memory
@@ -66,14 +61,12 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 	manual := clock.NewManual(flags.wall)
 	port, err := control.Listen(cmp.Or(flags.control, "127.0.0.1:0"), manual, flags.seed)
 	if err != nil {
-		p.Complain(stderr, fmt.Errorf("--control: %w", err))
-		return program.ExitConfig
+		return p.Fail(stderr, program.ExitConfig, fmt.Errorf("--control: %w", err))
 	}
 	defer port.Close()
 	if flags.controlFile != "" {
 		if err := os.WriteFile(flags.controlFile, []byte(port.Address()), 0o600); err != nil {
-			p.Complain(stderr, fmt.Errorf("--control-file: %w", err))
-			return program.ExitConfig
+			return p.Fail(stderr, program.ExitConfig, fmt.Errorf("--control-file: %w", err))
 		}
 	}
 	var key [32]byte
@@ -93,12 +86,7 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 
 // parse takes the own flags out of a command line.
 func parse(args []string) (own, []string, error) {
-	flags := own{wall: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	var drawn [8]byte
-	if _, err := crand.Read(drawn[:]); err != nil {
-		return flags, nil, err
-	}
-	flags.seed = binary.BigEndian.Uint64(drawn[:])
+	flags := own{seed: rand.Uint64(), wall: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	var rest []string
 	for len(args) > 0 {
 		name, value, joined := strings.Cut(args[0], "=")

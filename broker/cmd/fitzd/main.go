@@ -4,7 +4,6 @@ package main
 import (
 	"io"
 	"os"
-	"os/signal"
 
 	"github.com/fitzwire/fitz/broker/internal/program"
 	"github.com/fitzwire/fitz/internal/processors"
@@ -13,9 +12,7 @@ import (
 func main() {
 	processors.Manage()
 	program.IgnoreHangup()
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, program.Signals()...)
-	os.Exit(run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, signals))
+	os.Exit(run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, program.Signals()))
 }
 
 // run is fitzd without its process: it returns the exit code.

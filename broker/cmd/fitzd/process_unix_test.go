@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -58,10 +57,8 @@ func init() {
 	if f.Nobody && os.Geteuid() == 0 && syscall.Setuid(65532) != nil {
 		panic("the user cannot be changed")
 	}
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, program.Signals()...)
 	fitzd := program.Program{Name: "fitzd", FS: f.files(), Formats: f.formats()}
-	os.Exit(fitzd.Run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, signals))
+	os.Exit(fitzd.Run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, program.Signals()))
 }
 
 func (f fault) files() vfs.FS {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -23,16 +22,6 @@ import (
 
 // healthTimeout is how long the broker may take to answer. Container engines give up after 30 s by default.
 const healthTimeout = 5 * time.Second
-
-// healthcheck asks the broker that was started with the same configuration whether it is there. It is for places that have no other program
-// that could ask, such as a container image without a shell.
-func (p *Program) healthcheck(c *config.Config, stderr io.Writer) int {
-	if err := healthy(c); err != nil {
-		p.Complain(stderr, err)
-		return ExitFailed
-	}
-	return ExitDone
-}
 
 // withBrokerFlags adds the broker's flags to a bare healthcheck command. A container engine runs the
 // health check without the arguments of "docker run IMAGE ARGS", which may move the admin listener.
@@ -55,7 +44,9 @@ func (p *Program) withBrokerFlags(args []string) []string {
 	return slices.Concat(args, flags)
 }
 
-func healthy(c *config.Config) error {
+// healthcheck asks the broker that was started with the same configuration whether it is there. It is for places that have no other program
+// that could ask, such as a container image without a shell.
+func healthcheck(c *config.Config) error {
 	l, err := adminListener(c)
 	if err != nil {
 		return err

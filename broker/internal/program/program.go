@@ -64,8 +64,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		}
 	}
 	if err != nil {
-		p.Complain(stderr, err)
-		return ExitConfig
+		return p.Fail(stderr, ExitConfig, err)
 	}
 	switch action {
 	case config.Help:
@@ -75,8 +74,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		return ExitDone
 	case config.Print:
 		if err := c.Print(stdout); err != nil {
-			p.Complain(stderr, err)
-			return ExitFailed
+			return p.Fail(stderr, ExitFailed, err)
 		}
 		return ExitDone
 	}
@@ -101,7 +99,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	case config.Check:
 		return p.check(c, log, stderr)
 	case config.Health:
-		return p.healthcheck(c, stderr)
+		err = healthcheck(c)
 	case config.CheckData:
 		err = checkData(c, p.directory(c, log, stderr), stdout)
 	case config.Restore:
@@ -120,8 +118,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		return p.serve(c, log, stderr, signals, env(notifySocket))
 	}
 	if err != nil {
-		p.Complain(stderr, err)
-		return ExitFailed
+		return p.Fail(stderr, ExitFailed, err)
 	}
 	return ExitDone
 }
@@ -136,14 +133,15 @@ func unknownVariables(env func(string) string) []string {
 	return envnames.Warnings(environ)
 }
 
-// Signals are those that end a broker program: SIGINT and SIGTERM, and SIGUSR1 where the system has it, which means that another broker
-// takes its place (W-37).
-func Signals() []os.Signal {
-	all := []os.Signal{os.Interrupt, syscall.SIGTERM}
+// Signals returns a channel with the signals that end a broker program: SIGINT and SIGTERM, and SIGUSR1
+// where the system has it, which means that another broker takes its place (W-37).
+func Signals() <-chan os.Signal {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if replacement != nil {
-		all = append(all, replacement)
+		signal.Notify(signals, replacement)
 	}
-	return all
+	return signals
 }
 
 // check looks at the files and references that the configuration names.
@@ -155,8 +153,7 @@ func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) in
 		err = errors.Join(linksErr, broker.Check(c, options...))
 	}
 	if err != nil {
-		p.Complain(stderr, err)
-		return ExitConfig
+		return p.Fail(stderr, ExitConfig, err)
 	}
 	return ExitDone
 }
@@ -190,8 +187,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 		return ExitDone
 	}
 	if err != nil {
-		p.Complain(stderr, err)
-		return ExitConfig
+		return p.Fail(stderr, ExitConfig, err)
 	}
 	built := p.built()
 	log.Info("started", "program", built.Program, "version", built.Version, "commit", built.Commit, "spec", built.Fingerprint, "go", built.Go)
@@ -205,8 +201,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 		case first = <-signals:
 		case err := <-rejection(b):
 			b.Close()
-			p.Complain(stderr, err)
-			return ExitConfig
+			return p.Fail(stderr, ExitConfig, err)
 		}
 	}
 	if first == replacement {
@@ -260,9 +255,10 @@ func logger(c *config.Config, w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// Complain writes an error with the program name before every line.
-func (p *Program) Complain(w io.Writer, err error) {
+// Fail writes an error with the program name before every line, and returns the exit code status.
+func (p *Program) Fail(w io.Writer, status int, err error) int {
 	fmt.Fprintln(w, config.Prefixed(p.Name+": ", err))
+	return status
 }
 
 // about names version, commit and the fingerprint of the specification, and marks a test build.
