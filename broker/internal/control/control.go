@@ -69,15 +69,14 @@ type Server struct {
 	seed   uint64
 	broker *broker.Broker
 
-	turn    sync.Mutex // held by a command that moves the time
-	context context.Context
-	cancel  context.CancelFunc
-	group   sync.WaitGroup
-	slots   chan struct{}
+	turn  sync.Mutex // held by a command that moves the time
+	group sync.WaitGroup
+	slots chan struct{}
 
-	mu    sync.Mutex
-	conns map[net.Conn]struct{}
-	ended bool
+	// Close first cancels open, after which no command is read, and then context, which fails the
+	// commands in progress.
+	open, context context.Context
+	shut, cancel  context.CancelFunc
 }
 
 // Listen opens a control port at a loopback address, which is the only one that may be opened. Nothing is answered until Serve.
@@ -93,9 +92,10 @@ func Listen(address string, c *clock.Manual, seed uint64) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	return &Server{socket: socket, clock: c, seed: seed, context: ctx, cancel: cancel,
-		slots: make(chan struct{}, connectionsMax), conns: map[net.Conn]struct{}{}}, nil
+	s := &Server{socket: socket, clock: c, seed: seed, slots: make(chan struct{}, connectionsMax)}
+	s.open, s.shut = context.WithCancel(context.Background())
+	s.context, s.cancel = context.WithCancel(context.Background())
+	return s, nil
 }
 
 // Address is the bound address.
@@ -113,25 +113,11 @@ const closePatience = time.Second
 // Close ends the port. A command in progress is answered if it ends soon; when Close returns, nothing is left running.
 func (s *Server) Close() {
 	_ = s.socket.Close() // nothing is lost
-	s.mu.Lock()
-	s.ended = true
-	for nc := range s.conns {
-		_ = nc.SetReadDeadline(time.Unix(1, 0)) // no further command
-	}
-	s.mu.Unlock()
-	timer := time.AfterFunc(closePatience, s.abandon)
+	s.shut()
+	timer := time.AfterFunc(closePatience, s.cancel)
 	defer timer.Stop()
 	s.group.Wait()
 	s.cancel()
-}
-
-func (s *Server) abandon() {
-	s.cancel()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for nc := range s.conns {
-		_ = nc.Close()
-	}
 }
 
 func (s *Server) accept() {
@@ -152,30 +138,10 @@ func (s *Server) accept() {
 	}
 }
 
-// enter notes a connection. False: the port is closed.
-func (s *Server) enter(nc net.Conn) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ended {
-		return false
-	}
-	s.conns[nc] = struct{}{}
-	return true
-}
-
-func (s *Server) leave(nc net.Conn) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.conns, nc)
-	_ = nc.Close()
-}
-
 func (s *Server) serve(nc net.Conn) {
-	if !s.enter(nc) {
-		_ = nc.Close()
-		return
-	}
-	defer s.leave(nc)
+	defer func() { _ = nc.Close() }()
+	defer context.AfterFunc(s.open, func() { _ = nc.SetReadDeadline(time.Unix(1, 0)) })()
+	defer context.AfterFunc(s.context, func() { _ = nc.Close() })()
 	lines := bufio.NewScanner(nc)
 	lines.Buffer(make([]byte, 0, 1024), lineMax)
 	out := json.NewEncoder(nc)
@@ -258,12 +224,9 @@ func (s *Server) advance(c *command) (any, error) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	fired, err := s.move(time.Duration(*c.Ms) * time.Millisecond)
-	if err != nil {
-		return nil, err
-	}
 	now := s.now()
 	now.Fired = fired
-	return now, nil
+	return now, err
 }
 
 // move is advance.
@@ -327,8 +290,7 @@ type Next struct {
 func (s *Server) next() Next {
 	n := Next{Now: s.now(), Timers: s.clock.Pending()}
 	if d, ok := s.clock.Next(); ok {
-		ns := int64(d)
-		n.NextNs = &ns
+		n.NextNs = new(int64(d))
 	}
 	return n
 }
@@ -370,10 +332,7 @@ func (s *Server) held(c *command) (any, error) {
 		}
 		return !held.More
 	})
-	if err != nil {
-		return nil, err
-	}
-	return held, nil
+	return held, err
 }
 
 // Stats is the answer to stats: what the broker holds at this moment.
