@@ -677,21 +677,19 @@ func (l *Listener) Accept() (net.Conn, error) {
 			return nil, net.ErrClosed
 		}
 		nc, err := l.Listener.Accept()
-		switch {
-		case err == nil && !l.slots.Addresses.take(addressOf(nc.RemoteAddr())):
-			l.slots.stopped(l)
-			_ = discard(nc) // a reset, so that the client reconnects later (C-26)
-			continue
-		case err == nil:
+		if err == nil && l.slots.Addresses.take(addressOf(nc.RemoteAddr())) {
 			return l.admit(nc)
-		case errors.Is(err, net.ErrClosed):
-			l.slots.stopped(l)
-			return nil, net.ErrClosed
-		case isTimeout(err): // the last slot was taken through another listener
-			l.slots.stopped(l)
-			continue
 		}
 		l.slots.stopped(l)
+		switch {
+		case err == nil:
+			_ = discard(nc) // its address is at the limit; a reset, so that the client reconnects later (C-26)
+			continue
+		case errors.Is(err, net.ErrClosed):
+			return nil, net.ErrClosed
+		case isTimeout(err): // the last slot was taken through another listener
+			continue
+		}
 		if l.failed != nil {
 			l.failed(err)
 		}

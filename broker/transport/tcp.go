@@ -15,11 +15,13 @@ import (
 // prefixSize is the size of the length before each message on TCP.
 const prefixSize = 4
 
-// socket is what both transports share: a connection whose reads and writes can be interrupted for good.
+// socket is what both transports share: a receive buffer, and a connection whose reads and writes can
+// be interrupted for good.
 type socket struct {
 	nc          net.Conn
 	stream      *stream // nc, or what is below it
 	in          *Inbound
+	buf         growing
 	hooks       Hooks
 	partial     bool // the read in progress is for the rest of a message
 	waited      bool // it has asked the system
@@ -41,7 +43,7 @@ func (s *socket) open(nc net.Conn, in *Inbound) {
 		s.stream = &stream{Conn: nc}
 		nc = s.stream
 	}
-	s.nc, s.in = nc, in
+	s.nc, s.in, s.buf.claim.in = nc, in, in
 }
 
 // Bind is part of Conn.
@@ -132,10 +134,18 @@ func (s *socket) InterruptWrite() {
 	_ = s.nc.SetWriteDeadline(longAgo) // fails only when the connection is closed, and then nothing waits
 }
 
-func (s *socket) interruptRead() {
+// InterruptRead is part of Conn.
+func (s *socket) InterruptRead() {
 	s.readEnds.Store(true)
 	_ = s.nc.SetReadDeadline(longAgo)
+	s.buf.claim.abort()
 }
+
+// EndRead is part of Conn.
+func (s *socket) EndRead() { s.buf.release() }
+
+// SetFamily is part of Conn.
+func (s *socket) SetFamily(family uint32) { s.buf.claim.setFamily(family) }
 
 // Abort is part of Conn.
 func (s *socket) Abort() {
@@ -187,14 +197,12 @@ type tcpConn struct {
 	max   int // bytes of a message
 	start int // first byte of the buffer that belongs to no returned message
 	end   int // end of the received bytes
-	buf   growing
 }
 
 // NewTCP returns a connection over nc that accepts messages of at most maxMessage bytes (W-10).
 func NewTCP(nc net.Conn, maxMessage int, in *Inbound) Conn {
 	c := &tcpConn{max: maxMessage}
 	c.open(nc, in)
-	c.buf.claim.in = in
 	return c
 }
 
@@ -202,9 +210,6 @@ func (c *tcpConn) Transport() string { return TCP }
 
 // SetMaxMessage is part of Conn.
 func (c *tcpConn) SetMaxMessage(n int) { c.max = n }
-
-// SetFamily is part of Conn.
-func (c *tcpConn) SetFamily(family uint32) { c.buf.claim.setFamily(family) }
 
 func (c *tcpConn) HeaderSize(int) int { return prefixSize }
 
@@ -219,14 +224,6 @@ func (c *tcpConn) NextFrame(frames []byte) (payload, rest []byte) {
 
 func (c *tcpConn) AppendPong(dst, _ []byte) []byte                   { return dst }
 func (c *tcpConn) AppendClose(dst []byte, _ uint16, _ string) []byte { return dst }
-
-func (c *tcpConn) InterruptRead() {
-	c.interruptRead()
-	c.buf.claim.abort()
-}
-
-// EndRead is part of Conn.
-func (c *tcpConn) EndRead() { c.buf.release() }
 
 // ReadMessage is part of Conn.
 func (c *tcpConn) ReadMessage() ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,7 +52,6 @@ type wsConn struct {
 	ahead  []byte        // received and not given to the parser yet
 	space  [aheadBuffer]byte
 	heads  heads // of the frames that the parser has been given
-	buf    growing
 	probe  [1]byte
 	// begun means that bytes arrived that belong to no finished message or control frame.
 	begun   bool
@@ -90,8 +90,7 @@ func (u *Upgrader) upgrade(w http.ResponseWriter, r *http.Request) (*wsConn, err
 		return nil, ErrOrigin
 	}
 	c := &wsConn{heads: heads{max: u.MaxMessage}}
-	c.buf.claim.in = u.Inbound
-	ws, err := websocket.Accept(&handshake{ResponseWriter: w, conn: c}, r, &websocket.AcceptOptions{
+	ws, err := websocket.Accept(&handshake{ResponseWriter: w, conn: c, inbound: u.Inbound}, r, &websocket.AcceptOptions{
 		InsecureSkipVerify: true, // decided above
 		CompressionMode:    websocket.CompressionDisabled,
 		OnPingReceived: func(_ context.Context, payload []byte) bool {
@@ -113,18 +112,7 @@ func (u *Upgrader) upgrade(w http.ResponseWriter, r *http.Request) (*wsConn, err
 // allowed is rule W-24.
 func (u *Upgrader) allowed(r *http.Request) bool {
 	origins, present := r.Header["Origin"]
-	if !present {
-		return true
-	}
-	if len(origins) != 1 {
-		return false
-	}
-	for _, allowed := range u.Origins {
-		if origins[0] == allowed {
-			return true
-		}
-	}
-	return false
+	return !present || len(origins) == 1 && slices.Contains(u.Origins, origins[0])
 }
 
 // NormalizeOrigin brings a configured origin to the form that browsers send: lower case, without the default port (W-24).
@@ -167,7 +155,8 @@ func NormalizeOrigin(text string) (string, error) {
 // that reads through c.
 type handshake struct {
 	http.ResponseWriter
-	conn *wsConn
+	conn    *wsConn
+	inbound *Inbound
 }
 
 func (h *handshake) WriteHeader(status int) {
@@ -186,7 +175,7 @@ func (h *handshake) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	if accepted, ok := nc.(*Accepted); ok {
 		accepted.upgraded()
 	}
-	h.conn.open(nc, h.conn.buf.claim.in)
+	h.conn.open(nc, h.inbound)
 	h.conn.ahead = bytes.Clone(early)
 	h.conn.begun = len(early) > 0
 	h.conn.parser = bufio.NewReaderSize(muted{h.conn}, parserBuffer)
@@ -209,9 +198,6 @@ func (c *wsConn) Transport() string { return WebSocket }
 
 // SetMaxMessage is part of Conn.
 func (c *wsConn) SetMaxMessage(n int) { c.heads.max = n }
-
-// SetFamily is part of Conn.
-func (c *wsConn) SetFamily(family uint32) { c.buf.claim.setFamily(family) }
 
 // receive reads for the frame parser, up to a head that it must not see.
 func (c *wsConn) receive(p []byte) (int, error) {
@@ -315,9 +301,6 @@ func (c *wsConn) stop() {
 // controlEnds notes that a control frame was read completely.
 func (c *wsConn) controlEnds() { c.begun = c.inside || c.waiting() }
 
-// EndRead is part of Conn.
-func (c *wsConn) EndRead() { c.buf.release() }
-
 // ReadMessage is part of Conn.
 func (c *wsConn) ReadMessage() ([]byte, error) {
 	c.buf.release()
@@ -390,11 +373,6 @@ func (c *wsConn) why(err error) error {
 	default:
 		return &Violation{wire.CloseBadFrame}
 	}
-}
-
-func (c *wsConn) InterruptRead() {
-	c.interruptRead()
-	c.buf.claim.abort()
 }
 
 // Linger is part of Conn.
