@@ -85,9 +85,7 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	o.Config = o.Config.withDefaults()
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Metrics == nil {
 		o.Metrics = metrics.NewAuth(nil)
 	}
@@ -108,8 +106,7 @@ type Authority struct {
 	clock     clock.Clock
 	log       *slog.Logger
 	metrics   *metrics.Auth
-	reload    *metrics.Reload
-	remote    reload.Remote
+	reloading func(kind string) reload.Options
 	audiences map[string]bool
 	issuers   map[string]bool // of HMAC tokens
 	// secret calls a function with the secret, and again when it returns false and the secret has changed since. nil with JWKS.
@@ -123,7 +120,7 @@ type Authority struct {
 // be there before the first client is: who is refused for want of a key does not come back.
 func New(o Options) (*Authority, error) {
 	o = o.withDefaults()
-	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload, remote: o.Remote}
+	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reloading: o.reloading}
 	a.shared.config = a.config
 	a.audiences, a.issuers = setOf(a.config.Audiences), setOf(a.config.Issuers)
 	if len(a.issuers) == 0 {
@@ -392,10 +389,3 @@ func (a *Authority) warnOfShortSecret(secret []byte) {
 		a.log.Warn("the token secret is shorter than 32 bytes: fit for development only")
 	}
 }
-
-func (a *Authority) reloading(kind string) reload.Options {
-	return Options{Clock: a.clock, Log: a.log, Reload: a.reload, Remote: a.remote}.reloading(kind)
-}
-
-// Run fetches key sets again until ctx ends.
-func (a *Authority) Run(ctx context.Context) error { return a.refreshKeySets(ctx) }

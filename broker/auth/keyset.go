@@ -152,9 +152,9 @@ func (s *keySet) ask() {
 	}
 }
 
-// refreshKeySets keeps the key sets of URLs until ctx ends, each in a goroutine of its own: an issuer that does not answer must not hold
-// up the others.
-func (a *Authority) refreshKeySets(ctx context.Context) error {
+// Run fetches the key sets of URLs again until ctx ends, each in a goroutine of its own: an issuer that
+// does not answer must not hold up the others.
+func (a *Authority) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	for _, set := range a.sets {
 		if set.file == nil {

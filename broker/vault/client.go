@@ -91,8 +91,8 @@ func (e *statusError) Error() string { return e.text }
 
 // hasStatus reports whether err is a response with that HTTP status.
 func hasStatus(err error, status int) bool {
-	var failed *statusError
-	return errors.As(err, &failed) && failed.status == status
+	failed, is := errors.AsType[*statusError](err)
+	return is && failed.status == status
 }
 
 // do sends a request once. Its error contains neither the token nor the credential.

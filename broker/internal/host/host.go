@@ -10,7 +10,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -129,26 +128,21 @@ func (h *Host) Announce() error {
 	if h.Config.AddressesFile == "" {
 		return nil
 	}
-	return writeAddresses(h.Config.AddressesFile, h.Addresses)
+	return Placed("--"+settings.SettingAddressesFile.Flag, writeAddresses(h.Config.AddressesFile, h.Addresses))
 }
 
 // writeAddresses writes the bound addresses as JSON, so that a reader sees all of it or nothing.
 func writeAddresses(path string, addresses map[string]string) error {
-	text, err := json.Marshal(addresses)
+	temporary, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {
 		return err
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return fmt.Errorf("--%s: %w", settings.SettingAddressesFile.Flag, err)
-	}
-	_, err = temporary.Write(append(text, '\n'))
+	err = json.NewEncoder(temporary).Encode(addresses)
 	if err = errors.Join(err, temporary.Close()); err == nil {
 		err = os.Rename(temporary.Name(), path)
 	}
 	if err != nil {
 		_ = os.Remove(temporary.Name())
-		return fmt.Errorf("--%s: %w", settings.SettingAddressesFile.Flag, err)
 	}
-	return nil
+	return err
 }

@@ -94,11 +94,10 @@ func (h *Host) openTLS(l config.Listener) error {
 		Failed: func(reason string) { m.HandshakeFailuresTotal.WithLabelValues(reason).Inc() },
 		Loaded: func(until time.Time) { h.NoteCertificate(l.Name, l.TLS.CertFile, until) },
 	})
+	if _, is := errors.AsType[*transport.ClientCAError](err); is {
+		return Placed(l.TLS.ClientCAFrom, err)
+	}
 	if err != nil {
-		var clients *transport.ClientCAError
-		if errors.As(err, &clients) {
-			return Placed(l.TLS.ClientCAFrom, err)
-		}
 		return Placed(l.TLS.From, err)
 	}
 	h.keys.secure[l] = opened
