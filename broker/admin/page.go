@@ -21,12 +21,13 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 func (o Options) livePages() map[string]http.Handler {
+	access := func(r *http.Request) (any, error) { return o.Access(holderOf(r)), nil }
 	return map[string]http.Handler{
 		settings.AdminPathPage:        file{"text/html", page.Document},
 		settings.AdminPathPageScript:  file{"text/javascript", page.Script},
 		settings.AdminPathPageStyle:   file{"text/css", page.Style},
 		settings.AdminPathPageIcon:    file{"image/svg+xml", page.Icon},
-		settings.AdminPathPageAccess:  endpoint(func(r *http.Request) (any, error) { return o.Access(holderOf(r)), nil }),
+		settings.AdminPathPageAccess:  endpoint(access),
 		settings.AdminPathPageSession: http.HandlerFunc(o.pageSession),
 	}
 }

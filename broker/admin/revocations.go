@@ -58,7 +58,8 @@ func (v Revocations) remove(r *http.Request) (any, error) {
 	}
 	found, err := v.Remove(target)
 	if err == nil && !found {
-		return nil, &rejection{http.StatusNotFound, "revocation.unknown", errors.New("the family has no such revocation")}
+		err = errors.New("the family has no such revocation")
+		return nil, &rejection{http.StatusNotFound, "revocation.unknown", err}
 	}
 	return adminapi.Changed{Count: 1}, revocationError(err)
 }
