@@ -161,4 +161,24 @@ public sealed class OpenTelemetryTests : IDisposable
             return finish.Task;
         }
     }
+
+    [Theory]
+    [InlineData(false, false, "TimeoutException")]
+    [InlineData(true, false, "TimeoutException")]
+    [InlineData(true, true, null)]
+    public async Task ATimeoutThatFailsAJobFailsItsSpan(bool returns, bool completeOnReturn, string? error)
+    {
+        await using FitzClient client = await FitzClient.ConnectAsync(_broker.Url);
+        ConsumeOptions options = new() { Timeout = TimeSpan.FromMilliseconds(50), CompleteOnReturn = completeOnReturn };
+        await client.Queue.ConsumeAsync(Jobs, HandleAsync, options);
+        ulong id = await client.Queue.SendAsync(Jobs, "tea", new() { MaxAttempts = 1 });
+        await client.Queue.WaitAsync(Jobs, id, Patience);
+
+        Activity span = Assert.Single(Spans(), one => one.DisplayName == $"fitz.queue.process {Jobs}");
+        Assert.Equal(error, span.GetTagItem(ErrorTypeAttribute));
+
+        async Task HandleAsync(QueueMessage job, CancellationToken cancelled) => await Task
+            .Delay(Timeout.Infinite, cancelled)
+            .ConfigureAwait(returns ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None);
+    }
 }

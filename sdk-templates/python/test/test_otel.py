@@ -161,3 +161,30 @@ def test_the_blocking_client_continues_the_trace_of_its_caller(broker: dict[str,
             client.lease.query("lease://a/*/c")
     failed = take_spans()[-1]
     assert (failed.name, failed.attributes["error.type"]) == ("fitz.lease.query", "config.invalid")
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize(
+    ("returns", "complete_on_return", "error"),
+    [(False, False, "TimeoutError"), (True, False, "TimeoutError"), (True, True, None)],
+)
+async def test_a_timeout_that_fails_a_job_fails_its_span(
+    broker: dict[str, str], returns: bool, complete_on_return: bool, error: str | None
+) -> None:
+    jobs, clock, started = route("queue"), ManualClock(), asyncio.Event()
+
+    async def work(_: fitzwire.QueueMessage) -> None:
+        started.set()
+        try:
+            await asyncio.Event().wait()
+        except asyncio.CancelledError:
+            if not returns:
+                raise
+
+    async with fitzwire.connect(f"tcp://{broker['tcp']}", hooks=fitzwire.otel.Hooks(), clock=clock) as client:
+        async with client.queue.consume(jobs, work, timeout=0.5, complete_on_return=complete_on_return):
+            await client.queue.send(jobs, "")
+            await started.wait()
+            clock.advance(0.6)
+    [span] = (span for span in take_spans() if span.name == f"fitz.queue.process {jobs}")
+    assert (span.attributes.get("error.type"), span.status.is_ok) == (error, error is None)

@@ -171,7 +171,9 @@ function identityOf({
 }
 
 function errorTypeOf(error: unknown): string {
-  return codeOf(error) ?? (error instanceof Error ? error.name : '_OTHER');
+  if (!(error instanceof Error)) return '_OTHER';
+  // A subclass inherits the name `Error` unless it sets its own.
+  return codeOf(error) ?? ((error.name === 'Error' && error.constructor.name) || error.name);
 }
 
 function markFailed(span: Span, error: unknown): void {

@@ -1,10 +1,12 @@
 // The OpenTelemetry hooks, with the real OpenTelemetry SDK and the real broker.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, beforeEach, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { connect, type Hooks } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 import { openTelemetry } from '@fitzwire/client/otel';
-import { queue } from '@fitzwire/client/queue';
+import { type ConsumeOptions, type QueueHandler, queue } from '@fitzwire/client/queue';
 import { rpc } from '@fitzwire/client/rpc';
 import { stream } from '@fitzwire/client/stream';
 import { metrics, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
@@ -142,4 +144,33 @@ test('idle consumers, renewals, followers, watches and observers make no spans',
   await Promise.all([follower.return?.(), watch.return?.()]);
   assert.deepEqual(names(), ['fitz.lease.acquire']);
   for (const name of ['queue.receive', 'stream.read', 'kv.subscribe', 'lease.list']) assert(background.has(name), name);
+});
+
+/** Has a handler work on the only attempt of a job, and returns the job's state with the `error.type` of its span. */
+async function outcomeOf(name: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<unknown[]> {
+  await using client = await connect(url, { hooks: openTelemetry() });
+  const route = `queue://otel/errors/${name}`;
+  await queue(client).consume(route, handler, options);
+  const id = await queue(client).send(route, '', { maxAttempts: 1 });
+  const { state } = await queue(client).wait(route, id, 60_000);
+  const span = exporter.getFinishedSpans().find((one) => one.name === `fitz.queue.process ${route}`);
+  return [state, span?.attributes['error.type']];
+}
+
+test('a timeout that fails a job fails its span', async (t) => {
+  t.mock.method(console, 'error', () => {});
+  const returns: QueueHandler = async (_, signal) => {
+    if (!signal.aborted) await once(signal, 'abort');
+  };
+  const throws: QueueHandler = (_, signal) => setTimeout(60_000, undefined, { signal });
+  assert.deepEqual(await outcomeOf('returns', returns, { timeoutMs: 50 }), ['dead', 'TimeoutError']);
+  assert.deepEqual(await outcomeOf('throws', throws, { timeoutMs: 50 }), ['dead', 'TimeoutError']);
+  const trusting = { timeoutMs: 50, completeOnReturn: true };
+  assert.deepEqual(await outcomeOf('trusted', returns, trusting), ['completed', undefined]);
+});
+
+test('an error class that sets no name is reported by its own', async (t) => {
+  t.mock.method(console, 'error', () => {});
+  class OutOfStock extends Error {}
+  assert.deepEqual(await outcomeOf('class', () => Promise.reject(new OutOfStock())), ['dead', 'OutOfStock']);
 });

@@ -25,7 +25,7 @@ use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
-use crate::core::spans::error_type;
+use crate::core::spans::{OTHER_ERROR, error_type};
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
@@ -156,8 +156,8 @@ impl Job {
         };
         self.detect_stall();
         let failure = match &handled {
-            Some(Ok(result)) => result.as_ref().err().map(|error| error_type(error.downcast_ref())),
-            Some(Err(_)) => Some(error_type(None)),
+            Some(Ok(result)) => result.as_ref().err().map(|error| error_type(error)),
+            Some(Err(_)) => Some(OTHER_ERROR),
             None if matches!(self.cancellation(), Some(Cancellation::TimedOut)) => Some(Code::RequestTimeout.as_str()),
             None => Some(Code::RequestCancelled.as_str()),
         };

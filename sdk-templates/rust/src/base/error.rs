@@ -312,6 +312,13 @@ pub(crate) fn rejected(cause: Error) -> Error {
 /// How many sources of an error are shown. A chain can be a cycle.
 const SOURCES_MAX: usize = 16;
 
+/// Returns a program's error followed by its sources.
+pub(crate) fn chain<'a>(
+    error: &'a (dyn std::error::Error + 'static),
+) -> impl Iterator<Item = &'a (dyn std::error::Error + 'static)> {
+    std::iter::successors(Some(error), |error| error.source()).take(1 + SOURCES_MAX)
+}
+
 /// Returns the message of a program's error followed by those of its sources, except any that it already contains.
 pub(crate) fn with_causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();

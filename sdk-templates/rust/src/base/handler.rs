@@ -35,12 +35,25 @@ impl<M, F, H: Fn(M) -> F> Handler<M> for H {
 /// # Ok(())
 /// # }
 /// ```
-pub fn handler<M, R, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
+pub fn handler<M, R, E: Into<Box<dyn std::error::Error + Send + Sync>> + 'static>(
     handle: impl AsyncFn(M) -> Result<R, E>,
 ) -> impl Handler<M, Future = impl Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>>> {
     let handle = Arc::new(handle);
     move |message| {
         let handle = Arc::clone(&handle);
-        async move { handle(message).await.map_err(Into::into) }
+        async move { handle(message).await.map_err(boxed) }
     }
+}
+
+/// Boxes a handler's error. The usual conversion of `anyhow::Error` would hide the type of the error inside it, whose
+/// code a span reports.
+pub(crate) fn boxed<E: Into<Box<dyn std::error::Error + Send + Sync>> + 'static>(
+    error: E,
+) -> Box<dyn std::error::Error + Send + Sync> {
+    #[cfg(feature = "opentelemetry")]
+    let error = match (Box::new(error) as Box<dyn std::any::Any>).downcast::<anyhow::Error>() {
+        Ok(wrapper) => return wrapper.reallocate_into_boxed_dyn_error_without_backtrace(),
+        Err(other) => *other.downcast::<E>().expect("it was boxed as this type"),
+    };
+    error.into()
 }

@@ -1,5 +1,6 @@
 //! The spans of operations and handlers, with OpenTelemetry's messaging conventions.
 
+use std::any::Any;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -8,8 +9,8 @@ use std::time::Duration;
 use tracing::{Instrument, Level, Span, field};
 
 use super::engine::Engine;
-use super::options::Headers;
-use crate::base::error::Error;
+use super::options::{Failure, Headers};
+use crate::base::error::{Error, chain};
 use crate::base::telemetry::TARGET;
 use crate::generated::conventions::span_rule;
 use crate::generated::names::{TELEMETRY_SYSTEM, attribute, operation};
@@ -33,9 +34,18 @@ pub(super) fn inherit_background<F: Future>(task: F) -> impl Future<Output = F::
     BACKGROUND.scope(is_background(), task)
 }
 
-/// Returns the `error.type` of a failure. None is an error or a panic of the program.
-pub(crate) fn error_type(error: Option<&Error>) -> &'static str {
-    error.map_or("_OTHER", |error| error.code().as_str())
+/// The `error.type` of a panic, or of an error without a code.
+pub(crate) const OTHER_ERROR: &str = "_OTHER";
+
+/// Returns the `error.type` of a program's error: the code of the first [`Error`] among it and its sources.
+pub(crate) fn error_type(error: &dyn Any) -> &'static str {
+    let outer = error.downcast_ref::<Error>().map(|error| error as &dyn std::error::Error);
+    let outer = outer.or_else(|| error.downcast_ref::<Failure>().map(|error| &**error as _));
+    #[cfg(feature = "opentelemetry")]
+    let outer = outer.or_else(|| error.downcast_ref::<anyhow::Error>().map(|error| &**error as _));
+    // The program's `source` may panic.
+    let find = || chain(outer?).find_map(|one| one.downcast_ref::<Error>()).map(|error| error.code().as_str());
+    catch_unwind(AssertUnwindSafe(find)).ok().flatten().unwrap_or(OTHER_ERROR)
 }
 
 /// What a tracing system adds to the spans.

@@ -1,4 +1,3 @@
-use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -207,7 +206,7 @@ async fn transact<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>
     };
     let traced = engine.begin_operation(name, route);
     let result = Box::pin(run).instrument(traced.span.clone()).await; // keeps futures of callers small
-    engine.end_span(&traced, result.as_ref().err().map(|error: &E| error_type((error as &dyn Any).downcast_ref())));
+    engine.end_span(&traced, result.as_ref().err().map(|error: &E| error_type(error)));
     result
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::codec::Payload;
 use crate::base::error::{Error, failure};
+use crate::base::handler::boxed;
 use crate::core::options::Failure;
 use crate::generated::errors::Code;
 use crate::generated::names::operation::QUEUE_PROCESS;
@@ -25,13 +26,13 @@ impl<T, M, F, H: Fn(T, M) -> F> Handler<T, M> for H {
 /// Is [`handler`](crate::handler) for a typed handle, whose handler gets a value with its message or request.
 ///
 /// Use it for an async closure that captures state, or for an error type such as `anyhow::Error`.
-pub fn handler<T, M, R, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
+pub fn handler<T, M, R, E: Into<Box<dyn std::error::Error + Send + Sync>> + 'static>(
     handle: impl AsyncFn(T, M) -> Result<R, E>,
 ) -> impl Handler<T, M, Future = impl Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>>> {
     let handle = Arc::new(handle);
     move |value, message| {
         let handle = Arc::clone(&handle);
-        async move { handle(value, message).await.map_err(Into::into) }
+        async move { handle(value, message).await.map_err(boxed) }
     }
 }
 

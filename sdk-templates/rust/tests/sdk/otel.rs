@@ -3,9 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use anyhow::Context as _;
 use fitzwire::{
     AcquireOptions, CallOptions, Client, ConnectOptions, ConsumeOptions, HoldOptions, ObserveOptions, QueueMessage,
-    ReadOptions, RetryOptions, SendOptions, ServeOptions, StreamConsumeOptions, StreamEntry, WriteOptions,
+    ReadOptions, RetryOptions, SendOptions, ServeOptions, StreamConsumeOptions, StreamEntry, WriteOptions, handler,
+    typed,
 };
 use futures_util::FutureExt;
 use opentelemetry::metrics::{Histogram, HistogramBuilder, InstrumentProvider, Meter, MeterProvider, SyncInstrument};
@@ -226,4 +228,49 @@ async fn a_missing_propagator_is_logged_once() {
     let spans = SPANS.lock().unwrap();
     let events = spans.iter().flat_map(|span| span.events.iter());
     assert_eq!(events.filter(|event| event.name.contains("set_text_map_propagator")).count(), 1);
+}
+
+#[tokio::test]
+async fn a_wrapped_error_keeps_its_code() {
+    traced(ConnectOptions::new(), async |client| {
+        let (report, mut started) = mpsc::unbounded_channel();
+        let reporter = report.clone();
+        let plain = handler(async move |message: QueueMessage| {
+            report.send(())?;
+            let too_large = message.set_result(vec![0; 1 << 20]);
+            match &*message.body {
+                b"bare" => Ok(too_large?),
+                b"context" => too_large.context("cannot bill"),
+                _ => anyhow::bail!("out of stock"),
+            }
+        });
+        let counted = typed::handler(async move |_: u32, message: QueueMessage| {
+            reporter.send(())?;
+            anyhow::Ok(message.set_result(vec![0; 1 << 20])?)
+        });
+        let numbers = typed::Queue::<u32>::new(client, "queue://a/b/typed");
+        let plain = client.queue().consume(JOBS, plain, ConsumeOptions::default().concurrency(1)).await.unwrap();
+        let counted = numbers.consume(counted, ConsumeOptions::default()).await.unwrap();
+        for (route, body) in [(JOBS, "bare"), (JOBS, "context"), (JOBS, "own"), (numbers.route(), "1")] {
+            client.queue().send(route, body, SendOptions::default().max_attempts(1)).await.unwrap();
+            started.recv().await.unwrap();
+        }
+        plain.drain().await.unwrap();
+        counted.drain().await.unwrap();
+        let invalid = client.lease().query("lease://a/*/c").await.unwrap_err();
+        let update = client.kv().update("kv://a/b/c", WriteOptions::default(), async |_| {
+            Err::<(), _>(anyhow::Error::from(invalid.clone()))
+        });
+        update.await.unwrap_err();
+
+        let types = |operation: &str| -> Vec<_> {
+            let spans = SPANS.lock().unwrap();
+            let named = spans.iter().filter(|span| span.name == operation);
+            named.map(|span| value(&span.attributes, "error.type")).collect()
+        };
+        assert_eq!(types("fitz.queue.process queue://a/b/c"), ["config.invalid", "config.invalid", "_OTHER"]);
+        assert_eq!(types("fitz.queue.process queue://a/b/typed"), ["config.invalid"]);
+        assert_eq!(types("fitz.kv.update"), ["config.invalid"]);
+    })
+    .await;
 }

@@ -42,19 +42,24 @@ interface Handled extends Pick<ProcessInfo, 'route' | 'headers'> {
   readonly attempt?: number;
 }
 
+/** Turns what a handler has thrown, or undefined after its return, into the error that the hook `process` gets. */
+type FailureOf = (error: unknown) => unknown;
+
 /** Calls a handler between the two calls of the hook `process`, and within the trace context of the hook `extract`. */
 export function handleTraced<T>(
   { hooks, server }: Engine,
   name: ProcessInfo['name'],
   { route, headers, id: messageId, attempt }: Handled,
   handler: () => T,
+  failureOf?: FailureOf,
 ): T | Promise<T> {
   const done =
     hooks?.process &&
     callHook(() => hooks.process?.(stringifiable({ name, route, headers, messageId, attempt, server })));
   const within = hooks?.extract && callHook(() => hooks.extract?.(headers));
   const run = typeof within === 'function' ? () => within(handler) as T : handler;
-  return typeof done === 'function' ? reportEnd(run, done) : run();
+  if (typeof done !== 'function') return run();
+  return reportEnd(run, failureOf ? (error) => done(failureOf(error)) : done);
 }
 
 async function reportEnd<T>(run: () => T, done: (error?: unknown) => void): Promise<T> {

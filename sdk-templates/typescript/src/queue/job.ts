@@ -179,7 +179,15 @@ export class Job implements Handling {
     const handler = message.unfetched ? this.#fetchAndCall.bind(this) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(engine.clock.now()));
-    return handleTraced(engine, 'queue.process', message, () => handler(message, signal));
+    const failureOf = engine.hooks?.process && this.#failureOf.bind(this);
+    return handleTraced(engine, 'queue.process', message, () => handler(message, signal), failureOf);
+  }
+
+  /** Returns the timeout if it fails the attempt, however the handler has ended, and otherwise the handler's error. */
+  #failureOf(error: unknown): unknown {
+    const timedOut = this.#state === 'timed out' || this.#state === 'overdue';
+    const completes = error === undefined && (!this.#shop.signalled || this.#shop.completeOnReturn);
+    return timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
   }
 
   /** Makes fetching a large body the first part of the handler, so that renewals and the timeout cover it. */

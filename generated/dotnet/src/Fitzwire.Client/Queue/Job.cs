@@ -82,11 +82,15 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 message = reservation.ToMessage(this);
             }
             await consumer.Handler(message, _working.Token);
-            if (_working.IsCancellationRequested && !consumer.Options.CompleteOnReturn) finish = Unconfirmed;
+            if (_working.IsCancellationRequested && !consumer.Options.CompleteOnReturn)
+            {
+                finish = Unconfirmed;
+                failure = TimeoutOr(null);
+            }
         }
         catch (Exception error)
         {
-            failure = error;
+            failure = TimeoutOr(error);
             string reason = ReasonOf(error);
             finish = _working.IsCancellationRequested ? () => Interrupted(error) : () => Failed(error, reason);
         }
@@ -100,6 +104,10 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             consumer.Finished(this);
         });
     }
+
+    /// <summary>Returns the timeout or stall that fails the attempt, if any, and else the handler's error.</summary>
+    private Exception? TimeoutOr(Exception? error) =>
+        _retryReason is { } reason && !_decided ? new TimeoutException(reason, error) : error;
 
     private static string ReasonOf(Exception error)
     {

@@ -87,11 +87,11 @@ class Job:
             await running
         except BaseException as error:
             if done is not None:
-                done(error)
+                done(self._timeout_error(error) if self._timed_out and not self._chose else error)
             raise
         self._returned = True
         if done is not None:
-            done(None)
+            done(self._timeout_error(None) if self._timed_out and not (self._chose or self.trusted) else None)
 
     async def _await_keep(self) -> None:
         """Stores the reservation before the handler can block the event loop. The timeout counts from then on."""
@@ -290,10 +290,13 @@ class Job:
         """Why the cancellation uses an attempt, if it does."""
         return f"handler timed out after {self._consumer.terms.timeout:g}s" if self._timed_out else self._stall
 
-    def _report_timeout(self, cause: BaseException | None) -> None:
+    def _timeout_error(self, cause: BaseException | None) -> TimeoutError:
         overdue = TimeoutError(self._retry_reason)
         overdue.__cause__ = cause  # its stack shows where the handler was waiting
-        self._report(overdue)
+        return overdue
+
+    def _report_timeout(self, cause: BaseException | None) -> None:
+        self._report(self._timeout_error(cause))
 
     def _report_interruption(self) -> None:
         event = FitzEvent(name="fitz.queue.handler_interrupted", route=self._message.route)
