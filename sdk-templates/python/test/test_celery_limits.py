@@ -6,16 +6,19 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 import pytest
-from celery import chord, group
+from celery import Celery, chord, group
 from celery.exceptions import TimeoutError as ResultTimeout
 from celery_rig import WAIT, Nodes, Rig, rig_on
 from kombu.exceptions import OperationalError
 
 import fitzwire
+from fitzwire._core.engine import Engine
+from fitzwire.celery import _link
 from fitzwire.celery._session import Session
 
 Calls = dict[str, tuple[Callable[[], object], type[Exception]]]
@@ -89,6 +92,29 @@ def test_the_callers_limit_ends_a_call_while_the_broker_is_down(rig: Rig, nodes:
         "ensure, timeout": lambda: app.connection().ensure_connection(interval_start=0.1, timeout=0.1),
     }
     check_errors(calls_with_a_timeout(rig) | {name: (send, OperationalError) for name, send in sends.items()})
+
+
+def test_a_call_with_a_limit_succeeds_as_soon_as_the_broker_is_back(
+    rig: Rig, nodes: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Engine, "delay", lambda engine, *_: 3600 if engine.status.state == "reconnecting" else 0.05)
+    rig.app.backend.store_result("7", 5, "SUCCESS")
+    for call in lambda: rig.task("add").apply_async(retry=False), lambda: rig.app.AsyncResult("7").get(timeout=0):
+        nodes.kill(0)
+        with pytest.raises((OperationalError, ResultTimeout)):
+            call()
+        nodes.start(0)
+        with monkeypatch.context() as slow_machine:
+            slow_machine.setattr(_link, "DIAL_SECONDS", WAIT, raising=False)
+            assert call()
+
+
+@pytest.mark.parametrize("options", [{"timeout": "5"}, {"timeout": timedelta(seconds=5)}, {"signature": "signed"}])
+def test_another_transport_takes_the_options_that_it_ignores(options: dict[str, Any]) -> None:
+    app: Any = Celery(set_as_current=False, broker="memory://", backend="cache+memory://")
+    with app, app.connection_for_write() as connection:
+        group([app.signature("add")], app=app).apply_async(**options)
+        assert connection.default_channel.queue_purge("celery") == 1
 
 
 def test_a_send_without_retries_ends_with_its_connection(rig: Rig, nodes: Nodes, monkeypatch: Any) -> None:

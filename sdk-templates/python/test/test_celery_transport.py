@@ -474,6 +474,32 @@ def test_a_waiter_sees_every_one_of_many_quick_states_once(rig: Rig) -> None:
     assert (result.get(timeout=WAIT, on_message=store_more), seen) == (9, list(range(10)))
 
 
+def test_a_waiter_sees_a_state_that_is_stored_again(rig: Rig) -> None:
+    """Each retry of a task stores the same one."""
+    backend, seen, following = rig.app.backend, [], iter(["SUCCESS"])
+
+    def finish(meta: dict[str, Any]) -> None:
+        seen.append(meta["status"])
+        for state in following:
+            backend.store_result("7", 5, state)
+
+    for _ in range(3):
+        backend.store_result("7", KeyError(), "RETRY")
+    assert (rig.app.AsyncResult("7").get(WAIT, on_message=finish), seen) == (5, [*["RETRY"] * 3, "SUCCESS"])
+
+
+@pytest.mark.parametrize("option", ["callback", "on_message"])
+def test_a_wait_in_a_callback_has_its_own_timeout(rig: Rig, option: str) -> None:
+    backend, values = rig.app.backend, []
+
+    def wait_for_another(*_: object) -> None:
+        inner = rig.app.AsyncResult("inner")
+        values.append(inner.get(WAIT, interval=0.01, on_interval=lambda: backend.store_result("inner", 2, "SUCCESS")))
+
+    backend.store_result("outer", 1, "SUCCESS")
+    assert (rig.app.AsyncResult("outer").get(timeout=0, **{option: wait_for_another}), values) == (1, [2])
+
+
 def test_a_waiter_for_a_large_group_sees_its_last_member_fail_first(rig: Rig) -> None:
     members = [rig.app.AsyncResult(str(number)) for number in range(_waiter.WATCHES_MAX + 1)]
     with pytest.raises(KeyError):

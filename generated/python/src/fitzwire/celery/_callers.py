@@ -27,7 +27,7 @@ from kombu.pidbox import Mailbox
 import fitzwire
 
 from ._attempt import OUTCOME_FUNCTIONS, active_functions
-from ._limits import Limit, Overdue, deadline_after, limited
+from ._limits import LIMIT, Limit, Overdue, deadline_after, limited
 from ._link import is_outage
 
 WORKER_FUNCTIONS: Final = OUTCOME_FUNCTIONS | {("celery.events.dispatcher", name) for name in ("send", "flush")}
@@ -36,22 +36,31 @@ WORKER_FUNCTIONS: Final = OUTCOME_FUNCTIONS | {("celery.events.dispatcher", name
 STOCK_POLICY: Final = dict(DEFAULTS["task_publish_retry_policy"])
 """What Celery passes if the application has chosen no retry policy."""
 
+CALLBACKS: Final = ("callback", "on_message", "on_interval")
+"""The options of a wait that hold the application's own code, whose calls have limits of their own."""
+
 
 class BrokerUnreachable(fitzwire.ConnectionLost, OperationalError):
     """Is what Celery's callers catch, and also one of the transport's `connection_errors`."""
 
 
+def own_limit(patience: float, timeout: object, final: bool = True) -> Limit:
+    """Ignores a timeout that is no number, as other transports do where they have no use for it."""
+    seconds = timeout if isinstance(timeout, int | float) else None
+    return Limit(patience=patience, deadline=deadline_after(seconds), final=final, dials=True)
+
+
 def limit_of_publish(*_: Any, retry: Any = None, retry_policy: Any = None, timeout: Any = None, **__: Any) -> Any:
     if retry and retry_policy and retry_policy != STOCK_POLICY:
-        return Limit(patience=0, deadline=deadline_after(timeout), final=False)
+        return own_limit(0, timeout, final=False)
     if retry is not None and not retry:
-        return Limit(patience=0, deadline=deadline_after(timeout))
-    if timeout is not None:
-        return Limit(patience=inf, deadline=deadline_after(timeout))
+        return own_limit(0, timeout)
+    if isinstance(timeout, int | float):
+        return own_limit(inf, timeout)
     return Limit() if retry and retry_policy else None  # without a policy, kombu retries until an enclosing call ends
 
 
-def limit_of_canvas(signature: Any, *_: Any, **given: Any) -> Any:
+def limit_of_canvas(signature: Any, /, *_: Any, **given: Any) -> Any:
     """A group or chord also writes to the backend."""
     app: Any = signature._app or current_app
     options = {"retry": app.conf.task_publish_retry, **signature.options, **given}
@@ -59,7 +68,7 @@ def limit_of_canvas(signature: Any, *_: Any, **given: Any) -> Any:
 
 
 def limit_of_connect(*_: Any, timeout: float | None = None, **__: Any) -> Limit:
-    return Limit(patience=0, deadline=deadline_after(timeout), final=False)
+    return own_limit(0, timeout, final=False)
 
 
 def limit_of_broadcast(
@@ -72,11 +81,11 @@ def limit_of_broadcast(
     *_: Any,
     **__: Any,
 ) -> Limit:
-    return Limit(patience=inf, deadline=deadline_after(timeout)) if reply and timeout is not None else Limit()
+    return own_limit(inf, timeout) if reply and timeout is not None else Limit()
 
 
 def limit_of_wait(result: Any, timeout: float | None = None, *_: Any, **__: Any) -> Limit:
-    return Limit(patience=inf, deadline=deadline_after(timeout))
+    return own_limit(inf, timeout)
 
 
 def send_error(error: fitzwire.FitzError, _: Limit) -> Exception:
@@ -89,11 +98,23 @@ def wait_error(error: fitzwire.FitzError, limit: Limit) -> Exception:
     return ResultTimeout(f"The operation timed out: {error}") if time.monotonic() >= limit.deadline else error
 
 
+def outside_limit(callback: Callable[..., Any]) -> Callable[..., Any]:
+    """Returns a function that runs a callback under the current limit, whatever call it is passed to."""
+    outer = LIMIT.get()
+
+    def call(*args: Any, **options: Any) -> Any:
+        with limited(outer):
+            return callback(*args, **options)
+
+    return call
+
+
 def wrap(
     owner: type,
     name: str,
     limit_of: Callable[..., Limit | None],
     error_of: Callable[[fitzwire.FitzError, Limit], Exception] = send_error,
+    callbacks: tuple[str, ...] = (),
 ) -> None:
     method = getattr(owner, name)
 
@@ -102,6 +123,7 @@ def wrap(
         limit = limit_of(*args, **options)
         if limit is None or not WORKER_FUNCTIONS.isdisjoint(active_functions()):
             return method(*args, **options)
+        options |= {key: outside_limit(options[key]) for key in callbacks if options.get(key)}
         try:
             with limited(limit):
                 return method(*args, **options)
@@ -121,4 +143,4 @@ def pass_on_limits() -> None:
     wrap(Connection, "ensure_connection", limit_of_connect)
     wrap(Mailbox, "_broadcast", limit_of_broadcast)
     for owner, name in (AsyncResult, "get"), (AsyncResult, "wait"), (ResultSet, "join_native"):
-        wrap(owner, name, limit_of_wait, wait_error)
+        wrap(owner, name, limit_of_wait, wait_error, CALLBACKS)

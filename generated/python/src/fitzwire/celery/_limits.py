@@ -26,6 +26,8 @@ class Limit:
     """When the caller's timeout is over, on the monotonic clock."""
     final: bool = True
     """Whether the call ends when the patience is used up. Otherwise kombu may retry it, by the caller's policy."""
+    dials: bool = False
+    """Whether a reconnecting client tries at once, because the call may be over before the client's next attempt."""
     began: float = field(default_factory=time.monotonic)
 
     def cutoff(self, now: float) -> float:
@@ -45,7 +47,7 @@ LIMIT: Final[ContextVar[Limit | None]] = ContextVar("fitzwire.celery.limit", def
 
 
 @contextmanager
-def limited(limit: Limit) -> Generator[None]:
+def limited(limit: Limit | None) -> Generator[None]:
     previous = LIMIT.set(limit)
     try:
         yield

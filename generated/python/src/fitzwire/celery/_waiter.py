@@ -60,6 +60,7 @@ class Waiter:
         self._reported = reported
         self._seen: dict[bytes, int] = {}
         self._unread: set[bytes] = set()  # because of an outage
+        self._dials = True  # only for the first read, so that a long wait keeps the client's backoff
 
     def follow(self, interval: float, on_interval: Callable[[], object] | None) -> Generator[tuple[bytes, bytes]]:
         """Ends early at the deadline."""
@@ -105,9 +106,11 @@ class Waiter:
                 return
             self._unread.difference_update(batch)
             for key, version, values in states:
-                if self._reported is not None:
-                    self._reported[key] = version
-                yield from self._unseen((key, value) for value in values)
+                if self._reported is None:
+                    yield from self._unseen((key, value) for value in values)
+                elif self._seen.get(key) != (identity := hash((version, values[-1]))):  # a state may be stored twice
+                    self._seen[key], self._reported[key] = identity, version
+                    yield from ((key, value) for value in values if key in self._pending)
 
     async def _states(self, keys: list[bytes], client: fitzwire.Client) -> list[tuple[bytes, int, list[bytes]]]:
         """Returns each stored key with its version and its values, the oldest first."""
@@ -129,8 +132,9 @@ class Waiter:
 
     def _despite_outage(self, call: Callable[[], T]) -> T | None:
         """Returns None if the broker is unreachable. Celery's `on_interval` reads the states of a chain."""
+        limit, self._dials = Limit(patience=0, deadline=self._deadline, dials=self._dials), False
         try:
-            with limited(Limit(patience=0, deadline=self._deadline)):
+            with limited(limit):
                 return call()
         except Overdue as overdue:
             if not self._link.was_reached:

@@ -103,6 +103,8 @@ class Engine:
         """Done when the client is closed."""
         self.moved: Bell = Bell()
         """Rings when there may be another session."""
+        self.dial_now: Bell = Bell()
+        """Ends the delay before the next attempt to reconnect."""
         self.progress: Bell = Bell()
         """Rings when a request was answered or a queue handler has returned."""
         self.inject: Callable[[dict[str, str]], None] | None = overridden(options.hooks, "inject")
@@ -215,7 +217,7 @@ class Engine:
             else:
                 delay = self.delay(RECONNECT_BACKOFF, failures)
             left = min(service.time_left() for service in self.services)
-            await sleep(self.clock, min(delay, max(left / REDIAL_FRACTION, REDIAL_MIN)))
+            await first(self.clock, min(delay, max(left / REDIAL_FRACTION, REDIAL_MIN)), self.dial_now.next)
             try:
                 return await self._dial()
             except FitzError as error:

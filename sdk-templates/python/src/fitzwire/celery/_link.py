@@ -17,6 +17,7 @@ from celery.exceptions import SoftTimeLimitExceeded  # pyright: ignore[reportMis
 
 import fitzwire
 
+from .._client import engine_of
 from .._gen.session import Capability
 from ._attempt import ATTEMPT, Attempt, is_ending, is_storing_outcome
 from ._limits import LIMIT, Limit, Overdue
@@ -30,6 +31,9 @@ LOG: Final = logging.getLogger("fitzwire.celery")
 
 FIRST_PAUSE: Final = 0.05
 LONGEST_PAUSE: Final = 1.0
+
+DIAL_SECONDS: Final = 0.5
+"""How long a call with a limit waits for the attempt to reconnect that it has caused."""
 
 QUIET_SECONDS: Final = 1
 """How long a task's call waits before it logs the reason."""
@@ -127,6 +131,8 @@ class Link:
         patience = patience if limit.patience is None else limit.patience
         warn_at = began + QUIET_SECONDS if FOR_TASK.get() else inf
         attempt, rejected_at = ATTEMPT.get() if FOR_TASK.get() else None, inf
+        if limit.dials:
+            await self._dial_now()
         while True:
             try:
                 now = time.monotonic()
@@ -161,6 +167,19 @@ class Link:
                     warn_at = inf
             await asyncio.sleep(min(pause, limit.deadline - now))
             pause = min(2 * pause, LONGEST_PAUSE)
+
+    async def _dial_now(self) -> None:
+        """Skips a reconnecting client's backoff, during which the broker may have returned."""
+        client = self._client
+        if client is None or client.status.state != "reconnecting" or is_token_rejected(client.status.reason):
+            return
+        before = client.status
+        engine_of(client).dial_now.ring()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(DIAL_SECONDS):
+                async for status in client.status_changes():
+                    if status is not before:
+                        return
 
     async def _try(self, operation: Callable[[fitzwire.Client], Awaitable[T]]) -> T:
         client = await self.client()
