@@ -31,7 +31,7 @@ func (h *Hub) excludes(family uint32) bool {
 // none holds anything, which for a client that may not know of the close takes up to session_idle_ms (L-80). The error is that of ctx.
 func (h *Hub) Evict(ctx context.Context, family uint32) error {
 	grace := milliseconds(h.limits.DrainGraceMs)
-	sessions := h.sessionsOf(family)
+	sessions := slices.DeleteFunc(h.After(0), func(s *Session) bool { return s.Family() != family })
 	for _, s := range sessions {
 		s.SendAway(grace)
 	}
@@ -54,17 +54,4 @@ func (h *Hub) Evict(ctx context.Context, family uint32) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// sessionsOf returns a family's sessions, with and without a connection. One that is changing between the two is listed twice.
-func (h *Hub) sessionsOf(family uint32) (sessions []*Session) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, s := range h.sessions {
-		sessions = append(sessions, s)
-	}
-	for _, r := range h.retained {
-		sessions = append(sessions, r.session)
-	}
-	return slices.DeleteFunc(sessions, func(s *Session) bool { return s.Family() != family })
 }

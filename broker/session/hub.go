@@ -7,6 +7,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -283,10 +285,7 @@ func (h *Hub) Len() int {
 // Each calls f for every session that is open at this moment, without locks.
 func (h *Hub) Each(f func(s *Session)) {
 	h.mu.Lock()
-	all := make([]*Session, 0, len(h.sessions))
-	for _, s := range h.sessions {
-		all = append(all, s)
-	}
+	all := slices.AppendSeq(make([]*Session, 0, len(h.sessions)), maps.Values(h.sessions))
 	h.mu.Unlock()
 	for _, s := range all {
 		f(s)
@@ -431,7 +430,4 @@ func (h *Hub) shed() {
 	}
 }
 
-func (h *Hub) sent(frames int64) { h.metrics.m.FramesSentTotal.Add(float64(frames)) }
-func (h *Hub) malformedRequest() { h.metrics.m.MalformedRequestsTotal.Inc() }
-func (h *Hub) droppedRecord()    { h.metrics.m.DroppedRecordsTotal.Inc() }
-func (h *Hub) pausedReading()    { h.metrics.m.ReadPausesTotal.Inc() }
+func (h *Hub) droppedRecord() { h.metrics.m.DroppedRecordsTotal.Inc() }

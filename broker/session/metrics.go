@@ -29,8 +29,11 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 	if m == nil {
 		m = metrics.NewSession(nil)
 	}
-	for _, name := range endings() {
-		m.ClosesTotal.WithLabelValues(name)
+	for _, end := range []ending{left, lost(nil), noSlot} {
+		m.ClosesTotal.WithLabelValues(end.name)
+	}
+	for _, reason := range wire.CloseReasons {
+		m.ClosesTotal.WithLabelValues(reason.Name)
 	}
 	m.ReceiveBufferLimitBytes.Set(float64(limits.InboundTotalBytesMax))
 	m.OutboundQueueLimitBytes.Set(float64(limits.OutboundTotalBytesMax))
@@ -38,15 +41,6 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 		return traffic{m.Sessions.WithLabelValues(transport), m.ReceivedBytesTotal.WithLabelValues(transport), m.SentBytesTotal.WithLabelValues(transport)}
 	}
 	return &instruments{m: m, tcp: of(transport.TCP), webSocket: of(transport.WebSocket), quic: of(transport.QUIC)}
-}
-
-// endings are the names of all reasons for which a session ends.
-func endings() []string {
-	names := []string{left.name, lost(nil).name, noSlot.name}
-	for _, reason := range wire.CloseReasons {
-		names = append(names, reason.Name)
-	}
-	return names
 }
 
 // of returns what is counted for the transport of conn.

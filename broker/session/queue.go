@@ -473,7 +473,7 @@ func (s *Session) sentLocked(c *chunk) {
 	for _, t := range c.held {
 		frames += t.frames
 	}
-	s.hub.sent(frames)
+	s.hub.metrics.m.FramesSentTotal.Add(float64(frames))
 	s.out.current = nil
 	s.freeLocked(c)
 	s.progress.Broadcast()

@@ -412,10 +412,8 @@ func (s *Session) execute(call peer.Call, value, rest []byte, first bool) bool {
 		return s.countMalformed()
 	case dispatch.Dropped:
 		s.hub.droppedRecord()
-		return true
-	default:
-		return true
 	}
+	return true
 }
 
 // refuse closes the session; it returns false for its callers to pass on.
@@ -427,7 +425,7 @@ func (s *Session) refuse(reason wire.CloseReason) bool {
 // countMalformed is rule W-06.
 func (s *Session) countMalformed() bool {
 	s.malformed++
-	s.hub.malformedRequest()
+	s.hub.metrics.m.MalformedRequestsTotal.Inc()
 	if s.malformed >= s.hub.limits.SessionMalformedMax {
 		return s.refuse(wire.CloseTooManyMalformedRequests)
 	}

@@ -127,7 +127,7 @@ func (s *Session) watchAgain() {
 // pause begins time in which the broker does not read; until resume it does not count for the peer (W-30), whose silence begins anew behind
 // it (W-66).
 func (s *Session) pause() {
-	s.hub.pausedReading()
+	s.hub.metrics.m.ReadPausesTotal.Inc()
 	s.pausedAt = s.hub.clock.Now()
 	s.paused.Store(true)
 }
