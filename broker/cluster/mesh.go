@@ -155,12 +155,9 @@ func (m *mesh) OpenSnapshot(ctx context.Context, to uint64, progress func()) (io
 		return nil, nil, err
 	}
 	c.CloseWith(ctx)
-	closed := make(chan struct{})
-	go func() {
-		defer close(closed)
-		_ = c.WatchProgress(progress) // if the snapshot was not installed, Raft asks for another
-	}()
-	return c, func() { <-closed }, nil
+	var watching sync.WaitGroup
+	watching.Go(func() { _ = c.WatchProgress(progress) }) // if the snapshot was not installed, Raft asks for another
+	return c, watching.Wait, nil
 }
 
 // openRelay connects a client to the leader with an id. The relay closes with this node's link to it,

@@ -132,8 +132,6 @@ func failedTLS(err error) bool {
 		errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, &op) && op.Op == "remote error"
 }
 
-func (m *mesh) lists(name string) bool { return slices.Contains(m.names(), name) }
-
 func hostOf(remote net.Addr) string {
 	host, _, _ := net.SplitHostPort(remote.String()) // empty for an address without a port
 	return host
@@ -145,7 +143,7 @@ func (m *mesh) refuse(remote net.Addr, hello link.Hello, why error) {
 	r, limit := refusal{reason: why.Error(), at: time.Now()}, &m.refusalLog
 	switch {
 	case keepsOut(why):
-		r.node, r.listed = hello.From, m.lists(hello.From)
+		r.node, r.listed = hello.From, slices.Contains(m.names(), hello.From)
 		m.refusals.add(r)
 	case failedTLS(why):
 		r.host = hostOf(remote)

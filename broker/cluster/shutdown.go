@@ -23,17 +23,13 @@ func (n *Node) Shutdown(ctx context.Context) {
 		_ = s.Close() // accepting ends either way
 	}
 	// A client's grace begins when GOAWAY reaches it, and its close must still reach the leader.
-	relayed, cancel := context.WithTimeout(ctx, n.relayGrace()+link.KeepAlive)
-	defer cancel()
-	gone := make(chan struct{})
+	relayed, endGrace := context.WithTimeout(ctx, n.relayGrace()+link.KeepAlive)
+	defer endGrace()
 	go func() {
 		n.clients.Wait()
-		close(gone)
+		endGrace()
 	}()
-	select {
-	case <-gone:
-	case <-relayed.Done():
-	}
+	<-relayed.Done()
 	limits := &n.options.Config.Limits
 	drain := time.Duration(limits.ClusterDrainCallsMs+limits.DrainGraceMs) * time.Millisecond
 	leading, cancel := context.WithTimeout(ctx, drain+2*link.Silence)

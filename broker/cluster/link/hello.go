@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/transport"
@@ -114,12 +115,7 @@ func (h *Hello) check() error {
 }
 
 func plain(text string) bool {
-	for _, r := range text {
-		if !strconv.IsPrint(r) {
-			return false
-		}
-	}
-	return len(text) <= textMax
+	return len(text) <= textMax && !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) })
 }
 
 // reply answers a hello. One without a reason accepts the connection.
