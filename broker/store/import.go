@@ -30,7 +30,7 @@ const counterMax = 1 << 62
 func (t Tenant) Import(ctx context.Context, r *backup.Reader, from uint32) (Imported, error) {
 	m := &importer{Tenant: t, ctx: ctx, from: from, tables: Formats().Tables(r.Format)}
 	m.Counters = map[Table]uint64{}
-	files := newFileImporter(m)
+	files := &fileImporter{importer: m, staged: stagedSpan(t.family), named: t.files.NewHold()}
 	defer files.close()
 	err := r.Each(func(key, value []byte) error {
 		if IsFileKey(key) {

@@ -46,10 +46,6 @@ type finished struct {
 	err  error
 }
 
-func newFileImporter(m *importer) *fileImporter {
-	return &fileImporter{importer: m, staged: stagedSpan(m.family), named: m.files.NewHold()}
-}
-
 // take gets a block of any family, and owns its bytes.
 func (x *fileImporter) take(key, value []byte) error {
 	if familyOf(key) != x.from {

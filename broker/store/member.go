@@ -3,8 +3,6 @@ package store
 import (
 	"bytes"
 	"errors"
-
-	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // This file is what a cluster's replica needs to know about the store.
@@ -28,9 +26,6 @@ func IdentityKey() []byte { return bytes.Clone(identityKey) }
 
 // IsIdentityKey reports whether a key is IdentityKey.
 func IsIdentityKey(key []byte) bool { return bytes.Equal(key, identityKey) }
-
-// Reserve returns the reserve of a file system with a total size (ST-06).
-func Reserve(limits *bounds.Limits, total uint64) uint64 { return reserveOf(limits, total) }
 
 // Upgrader is an engine whose directory is marked with a format. A member's directory is not migrated
 // when it is opened, because all nodes must migrate at the same log entry.

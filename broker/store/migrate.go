@@ -153,7 +153,7 @@ func (m Migration) commit(batch Batch, at position) error {
 func (m Migration) awaitRoom(size int) error {
 	for {
 		free, total := m.Engine.Space()
-		needed := reserveOf(m.Limits, total)/2 + writeRoom*uint64(size)
+		needed := Reserve(m.Limits, total)/2 + writeRoom*uint64(size)
 		if free >= needed || total == Unlimited {
 			return nil
 		}

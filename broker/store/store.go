@@ -238,14 +238,14 @@ func (s *Store) full() bool {
 func (s *Store) measure() {
 	free, total := s.engine.Space()
 	s.free.Store(free)
-	s.reserve.Store(reserveOf(s.limits, total))
+	s.reserve.Store(Reserve(s.limits, total))
 	if free < s.reserve.Load() {
 		s.files.Reclaim()
 	}
 }
 
-// reserveOf returns the reserve of a file system with a total size.
-func reserveOf(limits *bounds.Limits, total uint64) uint64 {
+// Reserve returns the reserve of a file system with a total size (ST-06).
+func Reserve(limits *bounds.Limits, total uint64) uint64 {
 	if total == Unlimited {
 		return 0
 	}

@@ -17,11 +17,9 @@ type guarded struct {
 	engine     *engine
 	compacting bool // the file is the output of a compaction
 	fail       func(error)
-	dir        string
 	step       int64 // in which logs and tables grow
 
-	flushAsync    func(log vfs.File) (begun bool, err error)
-	manifestBytes *atomic.Uint64
+	flushAsync func(log vfs.File) (begun bool, err error)
 }
 
 // GetDiskUsage reports every failure as a missing feature, because Pebble takes any other for a failure of the store.
@@ -72,7 +70,7 @@ func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 	case strings.HasSuffix(name, ".sst"):
 		return tableFile{f, bufio.NewWriterSize(f, int(g.step))}, nil
 	case strings.HasPrefix(g.PathBase(name), "MANIFEST-"):
-		return &manifestFile{File: f, size: g.manifestBytes}, nil
+		return &manifestFile{File: f, size: &g.engine.manifestBytes}, nil
 	}
 	return f, nil
 }
@@ -149,7 +147,7 @@ func (f *logFile) Write(p []byte) (int, error) {
 // take room that removals and the next start need (ST-06).
 func (f *logFile) SyncData() error {
 	if step := f.fs.step; f.written > f.size && f.written-f.flushed < step/2 {
-		if usage, unknown := f.fs.GetDiskUsage(f.fs.dir); unknown != nil || usage.TotalBytes == 0 || usage.AvailBytes > uint64(reserveUnits*step) {
+		if usage, unknown := f.fs.GetDiskUsage(f.fs.engine.Dir); unknown != nil || usage.TotalBytes == 0 || usage.AvailBytes > uint64(reserveUnits*step) {
 			if _, err := f.WriteAt(make([]byte, step), f.written); err != nil {
 				return err
 			}

@@ -266,7 +266,7 @@ func (e *engine) tuning(readOnly bool) *pebble.Options {
 	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
 	memtable := min(e.Limits.StorageMemtableBytes, unit)
 	o := &pebble.Options{
-		FS:   guarded{FS: e.FS, engine: e, fail: e.Fail, dir: e.Dir, step: min(memtable/4, stepMax), flushAsync: e.flushAsync, manifestBytes: &e.manifestBytes},
+		FS:   guarded{FS: e.FS, engine: e, fail: e.Fail, step: min(memtable/4, stepMax), flushAsync: e.flushAsync},
 		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
 		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
 		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
