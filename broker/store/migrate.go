@@ -56,7 +56,7 @@ func (m Migration) Run(marked int, mark func() error) error {
 	if err != nil || !resumed && marked == latest {
 		return err
 	}
-	if slices.ContainsFunc(m.History[at.format:], func(f Format) bool { return len(f.Steps) > 0 }) {
+	if m.History.Rewrites(int(at.format), latest) {
 		if err := m.awaitRoom(batchBytes); err != nil { // while the older program can still open the data
 			return err
 		}

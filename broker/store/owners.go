@@ -17,7 +17,7 @@ func (s *Store) countOwners(batches []Batch) {
 	for _, b := range batches {
 		for _, op := range b {
 			switch {
-			case len(op.Key) == 0 || Table(op.Key[0]) != FileReferences:
+			case !op.changesReference():
 			case op.Verb == DeleteRange:
 				c.deleteRange(op)
 			case op.Verb == Delete:

@@ -115,15 +115,10 @@ func NamedFiles(data Source, own func(name filestore.Name, size uint64)) error {
 
 // ChangesFiles reports whether one of the batches sets or deletes a reference.
 func ChangesFiles(batches []Batch) bool {
-	for _, b := range batches {
-		for i := range b {
-			if key := b[i].Key; len(key) > 0 && Table(key[0]) == FileReferences {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(batches, func(b Batch) bool { return slices.ContainsFunc(b, Op.changesReference) })
 }
+
+func (op Op) changesReference() bool { return len(op.Key) > 0 && Table(op.Key[0]) == FileReferences }
 
 // ownerBit is a table's bit in room.owners. The tables are letters, so no two share one.
 func ownerBit(t Table) uint64 { return 1 << (t % 64) }

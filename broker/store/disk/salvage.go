@@ -127,7 +127,7 @@ func (s *salvaging) readVersion() (synced uint64, err error) {
 		return 0, fmt.Errorf("%s is not a data directory", e.Dir)
 	case !missing && !store.IsCorruption(err):
 		return synced, err
-	case slices.ContainsFunc(e.Formats, func(f store.Format) bool { return len(f.Steps) > 0 }):
+	case e.Formats.Rewrites(0, e.Formats.Latest()):
 		return 0, fmt.Errorf("%s cannot be read, so the format of the data is unknown; restore a backup with fitzd restore", e.witnessFile())
 	}
 	s.Lost(e.witnessFile() + ", so it is unknown whether the last writes, or the rest of a restore, are missing")
