@@ -46,8 +46,8 @@ func (s *Store) checked(err error) error {
 	if err == nil {
 		return nil
 	}
-	var c *Corruption
-	if !errors.As(err, &c) {
+	c, corrupt := errors.AsType[*Corruption](err)
+	if !corrupt {
 		s.Fail(err)
 	}
 	s.metrics.CorruptionsTotal.Inc()

@@ -102,8 +102,7 @@ func (s *Store) closeFiles() {
 
 // asCorruption returns the error of a file as the store reports it.
 func asCorruption(err error) error {
-	var damage *filestore.Damage
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*filestore.Damage](err); ok {
 		return &Corruption{File: filestore.Redact(damage.Path), What: damage.What}
 	}
 	return err

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -102,16 +103,13 @@ func (h History) CheckTables(data Source) error {
 		if slices.Contains(tables, t) {
 			continue
 		}
-		found := false
+		var unknown error
 		err := data.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(_, _ []byte) bool {
-			found = true
+			unknown = fmt.Errorf("the table %q is unknown in format %d; restore a backup with fitzd restore", byte(t), h.Latest())
 			return false
 		})
-		if err != nil {
+		if err = cmp.Or(err, unknown); err != nil {
 			return err
-		}
-		if found {
-			return fmt.Errorf("the table %q is unknown in format %d; restore a backup with fitzd restore", byte(t), h.Latest())
 		}
 	}
 	return nil

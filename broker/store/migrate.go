@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -181,9 +182,7 @@ func (e *Edit) Get(key []byte) (value []byte, found bool) {
 		return op.Value, op.Verb == Set
 	}
 	value, found, err := e.data.Get(key)
-	if err != nil {
-		e.err = err
-	}
+	e.err = cmp.Or(err, e.err)
 	return value, found
 }
 
@@ -214,9 +213,8 @@ func (e *Edit) add(op Op) {
 func (e *Edit) convertBatch(step Step, from []byte) (rows int, next []byte, err error) {
 	convert := func(key, value []byte) {
 		e.row = key
-		if err := step.Convert(e, key, value); e.err == nil {
-			e.err = err
-		}
+		err := step.Convert(e, key, value)
+		e.err = cmp.Or(e.err, err)
 	}
 	if step.Table == 0 {
 		convert(nil, nil)
@@ -236,8 +234,5 @@ func (e *Edit) convertBatch(step Step, from []byte) (rows int, next []byte, err 
 		convert(key, value)
 		return e.err == nil
 	})
-	if err != nil {
-		return rows, nil, err
-	}
-	return rows, next, e.err
+	return rows, next, cmp.Or(err, e.err)
 }

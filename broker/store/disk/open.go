@@ -128,12 +128,8 @@ func AwaitEnd(dir string) {
 }
 
 func (o Options) withDefaults() Options {
-	if o.FS == nil {
-		o.FS = vfs.Default
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.FS = cmp.Or(o.FS, vfs.Default)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Formats == nil {
 		o.Formats = store.Formats()
 	}
