@@ -103,12 +103,7 @@ func (s *Store) loadFamilyStates() error {
 }
 
 // FamilyStates returns the durable states, which must not be changed. There are none before Open.
-func (s *Store) FamilyStates() FamilyStateMap {
-	if states := s.states.Load(); states != nil {
-		return *states
-	}
-	return nil
-}
+func (s *Store) FamilyStates() FamilyStateMap { return *s.states.Load() }
 
 // State returns the family's durable state.
 func (t Tenant) State() FamilyState { return t.FamilyStates()[t.family] }

@@ -110,6 +110,7 @@ func New(limits *bounds.Limits, c clock.Clock, m *metrics.Storage, fail func(err
 	s := &Store{limits: limits, clock: c, metrics: m, fail: fail, writing: clock.Never, flushAt: clock.Never, snapshots: map[*Snapshot]clock.Instant{}}
 	s.work.L, s.copying, s.cache = &s.mu, make(chan struct{}, 1), newCache(limits.KVCacheBytes)
 	s.ended, s.files = make(chan struct{}), filestore.New(limits, c)
+	s.states.Store(new(FamilyStateMap))
 	s.Divide(1, nil)
 	s.gatherer.begin(false)
 	s.Log = slog.New(slog.DiscardHandler)
