@@ -326,11 +326,18 @@ pub(crate) fn with_causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     for source in std::iter::successors(error.source(), |source| source.source()).take(SOURCES_MAX) {
         let cause = source.to_string();
-        if !text.contains(&cause) {
+        if !contains_words(&text, &cause) {
             text = format!("{text}: {cause}");
         }
     }
     text
+}
+
+/// Whether a text contains a part that is not within a longer word or number, as `404` is within `14041`.
+fn contains_words(text: &str, part: &str) -> bool {
+    let joins =
+        |left: &str, right: &str| left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric);
+    text.match_indices(part).any(|(at, _)| !joins(&text[..at], part) && !joins(part, &text[at + part.len()..]))
 }
 
 /// A token of up to so many characters is not looked for, because it would be found in words.

@@ -67,6 +67,19 @@ async fn a_dead_letter_keeps_the_causes_of_an_error() {
 }
 
 #[tokio::test]
+async fn a_cause_is_left_out_only_if_the_message_repeats_it() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let fail = handler(async |message: QueueMessage| {
+            Err::<(), _>(anyhow::anyhow!("404").context(String::from_utf8(message.body)?))
+        });
+        let _consumer = client.queue().consume(JOBS, fail, ConsumeOptions::default()).await.unwrap();
+        assert_eq!(dead_letter(client, JOBS, "order 14041").await, "order 14041: 404");
+        assert_eq!(dead_letter(client, JOBS, "failed (404)").await, "failed (404)");
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_caller_gets_the_causes_of_an_error() {
     with_client(ConnectOptions::new(), &[], async |client| {
         let unit = String::from("cups");
