@@ -17,6 +17,7 @@ import (
 // Option changes what a broker is made of. The defaults are those of fitzd.
 type Option func(*Broker)
 
+// newSetup applies the options to a Broker that only carries their setup.
 func newSetup(c *config.Config, options []Option) *instance.Setup {
 	carrier := &Broker{setup: instance.NewSetup(c)}
 	for _, apply := range options {
@@ -25,83 +26,79 @@ func newSetup(c *config.Config, options []Option) *instance.Setup {
 	return carrier.setup
 }
 
-// option makes an Option of a change to the setup. The public type takes a Broker, which only
-// carries the setup here.
-func option(change func(*instance.Setup)) Option { return func(b *Broker) { change(b.setup) } }
-
 // WithClock sets the source of time.
 func WithClock(c clock.Clock) Option {
-	return option(func(s *instance.Setup) { s.Clock = c })
+	return func(b *Broker) { b.setup.Clock = c }
 }
 
 // WithLog sets where the broker logs to; without it the broker is silent.
 func WithLog(log *slog.Logger) Option {
-	return option(func(s *instance.Setup) { s.Log = log })
+	return func(b *Broker) { b.setup.Log = log }
 }
 
 // WithDroppedLines sets what counts the lines of the log that its writer has dropped, for the metrics.
 func WithDroppedLines(count func() int64) Option {
-	return option(func(s *instance.Setup) { s.DroppedLines = count })
+	return func(b *Broker) { b.setup.DroppedLines = count }
 }
 
 // WithRandom sets the source of the lifetime id and of the incarnation key (L-13).
 func WithRandom(r io.Reader) Option {
-	return option(func(s *instance.Setup) { s.Random = r })
+	return func(b *Broker) { b.setup.Random = r }
 }
 
 // WithListener serves connections that an open listener accepts, besides those of the configuration. The broker closes it. Connections
 // in memory, as in tests, come through here.
 func WithListener(l config.Listener, socket net.Listener) Option {
-	return option(func(s *instance.Setup) { s.Doors = append(s.Doors, &host.Door{Config: l, Socket: socket}) })
+	return func(b *Broker) { b.setup.Doors = append(b.setup.Doors, &host.Door{Config: l, Socket: socket}) }
 }
 
 // WithAddress makes the addresses file and Addresses name an address that something else than the broker serves.
 func WithAddress(name, address string) Option {
-	return option(func(s *instance.Setup) { s.Addresses[name] = address })
+	return func(b *Broker) { b.setup.Addresses[name] = address }
 }
 
 // WithVault gives the broker the open secret store of its configuration, instead of having it open one.
 // The broker closes it.
 func WithVault(v *vault.Store) Option {
-	return option(func(s *instance.Setup) { s.Vault = v })
+	return func(b *Broker) { b.setup.Vault = v }
 }
 
 // WithHistory samples the traffic in the background for /v1/history. Without it, a sample is taken only when that path is requested.
 func WithHistory() Option {
-	return option(func(s *instance.Setup) { s.KeepsHistory = true })
+	return func(b *Broker) { b.setup.KeepsHistory = true }
 }
 
 // WithDisk sets what opens the data directory when the setting storage is local. Without it the data is in memory whatever the setting, so
 // that tests and the test kit neither link the engine nor leave files.
 func WithDisk(open func() (store.Engine, error)) Option {
-	return option(func(s *instance.Setup) { s.OpenDisk = open })
+	return func(b *Broker) { b.setup.OpenDisk = open }
 }
 
 // WithStorageFailure sets what ends the process when the store fails (ST-05). It must not return. Without it the broker panics.
 func WithStorageFailure(fail func(error)) Option {
-	return option(func(s *instance.Setup) { s.StorageFailed = fail })
+	return func(b *Broker) { b.setup.StorageFailed = fail }
 }
 
 // WithFailover makes the broker one lifetime of a cluster. Earlier leaders have stopped answering at
 // opensAt, an instant of the broker's clock. Every reply to a write then waits for a flush (CL-01),
 // and leases keep their horizons and token blocks in the store (CL-08 to CL-10).
 func WithFailover(opensAt clock.Instant) Option {
-	return option(func(s *instance.Setup) { s.OpensAt = &opensAt })
+	return func(b *Broker) { b.setup.OpensAt = &opensAt }
 }
 
 // WithStandby makes the broker's start take over the index, which must have every change in the
 // store. If the standby has none, the start reads the store. Apply then does nothing until the next Load.
 func WithStandby(standby *Standby) Option {
-	return option(func(s *instance.Setup) {
-		s.Standby = nil
+	return func(b *Broker) {
+		b.setup.Standby = nil
 		if standby != nil {
-			s.Standby = &standby.index
+			b.setup.Standby = &standby.index
 		}
-	})
+	}
 }
 
 // WithQUIC sets what opens QUIC listeners. Without it such a listener is an error, so that the embedded broker and
 // the test kit do not link QUIC.
 func WithQUIC(listen transport.ListenQUIC) Option {
-	return option(func(s *instance.Setup) { s.ListenQUIC = listen })
+	return func(b *Broker) { b.setup.ListenQUIC = listen }
 }

@@ -52,8 +52,7 @@ func (d *Domain) SetPolicy(ctx context.Context, number uint32, r pattern.Route, 
 		return err
 	}
 	var rejection *domain.Rejection
-	f := d.Mailbox(number).Family
-	f.Do(func() {
+	d.With(number, func(f *family) {
 		var batch store.Batch
 		if batch, rejection = configure(f, r, &req); rejection == nil {
 			submitPolicy(f, batch, func() {})

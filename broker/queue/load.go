@@ -104,8 +104,7 @@ func (d *Domain) load(stored store.Reader) error {
 	l := loader{&d.ids, d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())}
 	for _, t := range indexedTables[1:] {
 		err := stored.Each(t, func(k store.Key, value []byte) (valid bool) {
-			b := d.Mailbox(k.Family)
-			b.Do(func() { _, valid = l.add(&b.Family.index, t, k, value) })
+			d.With(k.Family, func(f *family) { _, valid = l.add(&f.index, t, k, value) })
 			return valid
 		})
 		if err != nil {

@@ -46,8 +46,7 @@ func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r
 
 // Cancel ends a request that waits, and reports whether there was one (W-72).
 func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
-	f := d.Mailbox(s.Family()).Family
-	f.Do(func() { cancelled = f.workers.Worker(s).Cancel(call.Label) || f.waiters.cancel(s, call.Label) })
+	d.With(s.Family(), func(f *family) { cancelled = f.workers.Worker(s).Cancel(call.Label) || f.waiters.cancel(s, call.Label) })
 	return cancelled
 }
 

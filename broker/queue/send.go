@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,11 +27,8 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		KeepFinished: req.KeepFinished, HasKeepFinished: req.HasKeepFinished, RunAt: req.RunAt, HasRunAt: req.HasRunAt,
 		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction,
 	})
-	key, err := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
-	if jobErr != nil {
-		err = jobErr
-	}
-	if err != nil {
+	key, keyErr := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
+	if err := cmp.Or(jobErr, keyErr); err != nil {
 		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
 		return
 	}

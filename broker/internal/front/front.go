@@ -24,11 +24,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// Node has the fields of broker.Node.
+// Node is what a Front needs of its cluster node.
 type Node struct {
-	State      func() string
-	Cluster    admin.Cluster
-	Sample     func()
+	// State returns the node's state for the probes: adminapi.StatusStateReady, or why it is not ready.
+	State   func() string
+	Cluster admin.Cluster
+	// Sample brings the metrics in Front.Registerer up to date.
+	Sample func()
+	// DialLeader connects to the leader's admin listener of the same name, for a client's connection.
 	DialLeader func(ctx context.Context, listener config.Listener, client net.Conn) (net.Conn, error)
 }
 

@@ -15,15 +15,22 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// Term has the fields of broker.Term.
+// Term is what a broker lifetime gets from the cluster whose leader it runs on.
 type Term struct {
-	Engine          store.Engine
-	MaySend         func() bool
-	Files           *filestore.Store
-	Replicator      store.Replicator
+	// Engine replicates each write, and returns store.ErrEnded once the term is over.
+	Engine store.Engine
+	// MaySend waits until the node is sure to be the leader, and reports false if the term is over.
+	// Nothing is sent to a client without it (CL-06).
+	MaySend func() bool
+	// Files are the node's large bodies and attachments, and Replicator copies them to the other nodes.
+	Files      *filestore.Store
+	Replicator store.Replicator
+	// RetentionPaused reports whether no majority has this node's retention rules (CL-23). It may be nil.
 	RetentionPaused func() bool
-	OlderNodes      func() (known, possible bool)
-	Format          func() uint64
+	// OlderNodes reports whether a voter is known to run release 0.2.0, and whether one may. It may be nil.
+	OlderNodes func() (known, possible bool)
+	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
+	Format func() uint64
 }
 
 // leads reports whether the instance is a cluster's lifetime, which may answer only while its node

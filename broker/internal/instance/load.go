@@ -7,14 +7,19 @@ import (
 	"github.com/fitzwire/fitz/broker/session"
 )
 
-// Load has the fields of broker.Load.
+// Load is what a broker holds at one moment.
 type Load struct {
-	Session                                            session.Load
-	Leases, Waiters, Registrations, Snapshots          int
+	Session session.Load
+	// Registrations are those of all domains.
+	Leases, Waiters, Registrations, Snapshots int
+	// What sessions have in the domains on the store.
 	Transactions, Reservations, Parked, AppendSessions int
-	Transfers, Files                                   int
-	Changes                                            uint64
-	Preauth                                            int
+	// Transfers counts unfinished uploads and open pipes, and Files how many times requests, transactions and calls hold a file.
+	Transfers, Files int
+	// Changes counts what was submitted to the store since the start.
+	Changes uint64
+	// Preauth counts connections without a complete first record.
+	Preauth int
 }
 
 func (in *instance) Load() Load {
