@@ -125,7 +125,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 			err, exits = &crash{cause, string(debug.Stack())}, cause == nil // nil after runtime.Goexit
 		}
 		if processed != nil {
-			processed(err)
+			processed(k.attemptError(j, err))
 		}
 		reason := ""
 		if err != nil {
@@ -159,6 +159,20 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		err = k.handler(&j.watched, &j.message)
 	}
 	returned = true
+	return nil
+}
+
+// attemptError returns what the hooks are told of an attempt: the handler's error, or the timeout if the handler has
+// noticed that and returned nil, which does not complete the job.
+func (k *QueueConsumer) attemptError(j *job, err error) error {
+	if err != nil || j.ctx.Err() == nil || !j.watched.noticed.Load() || k.options.CompleteOnReturn {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if handlerDecided := j.decided && !j.imposed; j.timedOut && !handlerDecided {
+		return context.Cause(j.ctx)
+	}
 	return nil
 }
 

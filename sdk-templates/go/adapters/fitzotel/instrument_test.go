@@ -242,6 +242,25 @@ func TestAttributesFollowTheMessagingConventions(t *testing.T) {
 	})
 }
 
+func TestJobThatReturnsAtItsTimeoutHasAFailedSpan(t *testing.T) {
+	for completes, want := range map[bool]codes.Code{false: codes.Error, true: codes.Unset} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRecorder()
+			client := fitztest.Start(t).Connect(r.instrument(), quiet)
+			send(t.Context(), t, client)
+			_, err := client.Queue().Consume(t.Context(), orders, func(ctx context.Context, _ *fitz.QueueMessage) error {
+				<-ctx.Done()
+				return nil
+			}, &fitz.ConsumeOptions{Timeout: time.Second, CompleteOnReturn: completes})
+			check(t, err)
+			passTime(2 * time.Second)
+			if got := r.spans.Ended()[1].Status(); got.Code != want {
+				t.Errorf("with CompleteOnReturn %v the span has the status %v", completes, got)
+			}
+		})
+	}
+}
+
 func TestEmptyPropagatorSendsNoHeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		none := fitzotel.WithPropagator(propagation.NewCompositeTextMapPropagator())
