@@ -34,7 +34,7 @@ func (s Selection) chooses(c Cell) bool {
 		named = named || err == nil && matched
 	}
 	in := func(list []string, v string) bool { return len(list) == 0 || slices.Contains(list, v) }
-	return named && (s.Subject == "" || s.Subject == c.Scenario.Subject) && in(s.Transports, c.Transport) &&
+	return named && c.Scenario.Elsewhere[c.Language] == nil && (s.Subject == "" || s.Subject == c.Scenario.Subject) && in(s.Transports, c.Transport) &&
 		in(s.Labels, c.Labels) && in(s.Auth, c.Auth) && in(s.Cases, c.Name()) && !(s.Sparse && redundant(c))
 }
 

@@ -9,6 +9,17 @@ import (
 	"github.com/fitzwire/fitz/conformance/scenario"
 )
 
+func TestLanguageThatRunsAScenarioElsewhereGetsNoCase(t *testing.T) {
+	scenarios := []*scenario.Scenario{{
+		ID: "X", Subject: scenario.Client, Labels: []string{"on"}, Transports: []string{"ws"}, Auth: []string{"token"},
+		Elsewhere: map[string]any{"go": "another task"},
+	}}
+	cells := engine.Matrix(scenarios, []string{"go", "rust", ""}, engine.Selection{})
+	if len(cells) != 2 || cells[0].Language != "rust" || cells[1].Language != "" {
+		t.Errorf("want cases for rust and for a driver that is given as a command, got %v", cells)
+	}
+}
+
 func TestSparseKeepsEveryTransportAndModeOfAClientScenario(t *testing.T) {
 	on, transports, modes := []string{"on"}, []string{"tcp", "ws"}, []string{"anonymous", "token"}
 	scenarios := []*scenario.Scenario{

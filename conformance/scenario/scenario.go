@@ -78,6 +78,8 @@ type Scenario struct {
 
 	OnlyWith    string // a list of examples without which it has nothing to check; "" if it always has
 	SmallBodies string // why the scenario cannot run with padded bodies; "" if it can
+	// Elsewhere has the languages whose usual driver cannot run the scenario, each with what runs it instead.
+	Elsewhere map[string]any
 
 	Brokers map[string]map[string]any // settings by name of the broker; DefaultBroker is always in it
 	Vars    map[string]any

@@ -9,6 +9,7 @@ subject: client
 time: virtual
 needs: [opentelemetry, queue, stream, notice, rpc, kv, lease, methods, levels]
 small_bodies: "the transfer of a large body can add a span"
+elsewhere: {go: "test:adapters, because the Go SDK's module must not depend on OpenTelemetry"}
 budget_ms: 60000
 vars:
   Q: "queue://$REALM/a/b"
