@@ -3,6 +3,8 @@ package auth
 import (
 	"slices"
 	"time"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Gate decides who gets a session on a listener: an Authority, or Principals.
@@ -46,13 +48,6 @@ func (a *Access) Covers(old *Access) bool {
 func (a *Access) covers(g Grant) bool {
 	// With protect_connectors, Allows denies kv://** even to its holder, so an unchanged grant is recognized first.
 	unchanged := func(own Grant) bool { return own.Pattern() == g.Pattern() && own.rights&g.rights == g.rights }
-	if g.Empty() || slices.ContainsFunc(a.grants, unchanged) {
-		return true
-	}
-	for _, level := range g.Levels() {
-		if !a.Allows(level, g.selector) {
-			return false
-		}
-	}
-	return true
+	denied := func(level wire.AccessLevel) bool { return !a.Allows(level, g.selector) }
+	return g.Empty() || slices.ContainsFunc(a.grants, unchanged) || !slices.ContainsFunc(g.Levels(), denied)
 }

@@ -3,6 +3,7 @@ package auth
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"maps"
 	"sync"
 	"weak"
 )
@@ -59,10 +60,6 @@ func (s *shared) forget() {
 	if s.known == nil {
 		s.known = map[digest]weak.Pointer[Access]{}
 	}
-	for key, pointer := range s.known {
-		if pointer.Value() == nil {
-			delete(s.known, key)
-		}
-	}
+	maps.DeleteFunc(s.known, func(_ digest, p weak.Pointer[Access]) bool { return p.Value() == nil })
 	s.sweep = max(sweepFirst, 2*len(s.known))
 }

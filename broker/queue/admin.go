@@ -217,9 +217,8 @@ func (d *Domain) Finished(
 func adminJob(r wire.QueueJobRecord) adminapi.QueueJob {
 	job := adminapi.QueueJob{
 		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
-		Unique:    r.Unique,
-		LastError: r.LastError, Progress: r.Progress, Result: base64.StdEncoding.EncodeToString(r.Result),
-		ResultDropped: r.ResultDropped,
+		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
+		Result: base64.StdEncoding.EncodeToString(r.Result), ResultDropped: r.ResultDropped,
 	}
 	if r.HasSentAt {
 		job.SentAt = domain.FormatMs(int64(r.SentAt))

@@ -49,10 +49,8 @@ func (d *Domain) Check() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	err = checkRows(d.Store, store.QueueReasons, failed, func(_ uint32, j *backlog.Job, reason []byte) bool {
-		return len(reason) == int(j.ReasonBytes) && utf8.Valid(reason)
-	})
-	if err != nil {
+	validReason := func(_ uint32, j *backlog.Job, r []byte) bool { return len(r) == int(j.ReasonBytes) && utf8.Valid(r) }
+	if err := checkRows(d.Store, store.QueueReasons, failed, validReason); err != nil {
 		return "", err
 	}
 	return summary, nil

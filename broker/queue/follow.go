@@ -144,12 +144,11 @@ func (w *waiter) drop() {
 func (w *waiter) answer(r *rows.Record) {
 	w.drop()
 	f := w.all.family
-	f.Then(func() {
-		w.session.Resume(func() {
-			whole, err := f.stored.WithLastError(r)
-			answerRecord(f, w.session, w.call, whole, err)
-		})
-	})
+	reply := func() {
+		whole, err := f.stored.WithLastError(r)
+		answerRecord(f, w.session, w.call, whole, err)
+	}
+	f.Then(func() { w.session.Resume(reply) })
 }
 
 // Expire is part of timer.Task.

@@ -56,8 +56,7 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 	return total, err
 }
 
-// Purge removes the jobs of a queue and then its records, and replies once that is durable
-//
+// Purge removes the jobs of a queue and then its records, and replies once that is durable.
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
@@ -87,8 +86,7 @@ func answerPurge(f *family, request *domain.Pending, count uint64, err error) {
 	if err == nil {
 		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
 	} else if request.Take() {
-		f.ReplyError(request.Session, request.Call, wire.CodeQueueBackendError,
-			domain.TextCorrupt("a record of the queue"))
+		f.ReplyError(request.Session, request.Call, wire.CodeQueueBackendError, domain.TextCorrupt("a record of the queue"))
 	}
 }
 

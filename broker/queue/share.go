@@ -61,9 +61,8 @@ func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files sto
 func (s *Share) AddComplete(
 	index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView,
 ) *domain.Rejection {
-	if slices.ContainsFunc(s.completions, func(p completePart) bool {
-		return p.settlement.MessageID == part.MessageID
-	}) {
+	sameJob := func(p completePart) bool { return p.settlement.MessageID == part.MessageID }
+	if slices.ContainsFunc(s.completions, sameJob) {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "an earlier part completes the same message"}
 	}
 	p := completePart{index: index, route: r, settlement: wire.QueueSettlementView{

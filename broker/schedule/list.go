@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -52,9 +53,7 @@ func (d *Domain) ListV2(s peer.Session, call peer.Call, req wire.ScheduleListV2R
 	if last, ours := strings.CutPrefix(string(req.Continuation), prefix+route.Schedule.Scheme+"://"); ours {
 		from = last + "\x00"
 	}
-	if limit == 0 {
-		limit = bounds.ScheduleListDefault
-	}
+	limit = cmp.Or(limit, bounds.ScheduleListDefault)
 	d.list(s, call, func(f *family) domain.Message {
 		reply := &wire.ScheduleListV2Reply{Continuation: prefix, HasContinuation: true}
 		reply.Entries, reply.HasMore = f.page(from, limit, len(domain.Encode(reply)), true)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 
@@ -41,12 +42,8 @@ var ErrRelayLost = errors.New("the connection to the other node is lost")
 // PeerClosed reports whether an error of a connection proves that the peer, or its system, has closed it. Any other is a connection that this
 // side has given up, of which the peer may know nothing.
 func PeerClosed(err error) bool {
-	for _, proof := range []error{ErrPeerClosed, io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, wsaConnReset} {
-		if errors.Is(err, proof) {
-			return true
-		}
-	}
-	return false
+	proofs := []error{ErrPeerClosed, io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, wsaConnReset}
+	return slices.ContainsFunc(proofs, func(proof error) bool { return errors.Is(err, proof) })
 }
 
 // Violation is the error of a read that met something the protocol forbids. Reason is what the connection is closed with.

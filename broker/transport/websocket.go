@@ -160,10 +160,7 @@ type handshake struct {
 }
 
 func (h *handshake) WriteHeader(status int) {
-	if status >= http.StatusBadRequest {
-		status = http.StatusBadRequest
-	}
-	h.ResponseWriter.WriteHeader(status)
+	h.ResponseWriter.WriteHeader(min(status, http.StatusBadRequest))
 }
 
 func (h *handshake) Hijack() (net.Conn, *bufio.ReadWriter, error) {

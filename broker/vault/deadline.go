@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -19,10 +20,8 @@ type deadline struct {
 // halfway returns when to renew something that has ttl left, or that never expires if ttl is 0. The
 // other half is the longest outage of the store that no client notices.
 func halfway(c clock.Clock, ttl time.Duration) deadline {
-	if ttl == 0 {
-		ttl = forever
-	}
-	return deadline{c.Now().Add(ttl / 2), c.Wall().Round(0).Add(ttl / 2)}
+	half := cmp.Or(ttl, forever) / 2
+	return deadline{c.Now().Add(half), c.Wall().Round(0).Add(half)}
 }
 
 func (d deadline) left(c clock.Clock) time.Duration {
