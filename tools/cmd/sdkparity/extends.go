@@ -42,7 +42,6 @@ func extends(surface string, old line, detail string) bool {
 var (
 	rustNames  = regexp.MustCompile(`(\(|, )\w+: `) // of parameters, which callers cannot use
 	optionName = regexp.MustCompile(`(Options|_options)\.\w+$|\(\w+\)$`)
-	entryField = regexp.MustCompile(`^(Queue|Stream)Entry\.\w+$`) // an option too: the SDK never returns these types
 	dotnetBase = regexp.MustCompile(` : \S+`)
 )
 
@@ -96,7 +95,7 @@ func pythonExtends(old line, detail string) bool {
 	if before == after {
 		return true
 	}
-	if optionName.MatchString(old.name) || entryField.MatchString(old.name) {
+	if optionName.MatchString(old.name) {
 		return widens(before, after)
 	}
 	oldCall, ok := parseCall(before)

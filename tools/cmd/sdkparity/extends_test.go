@@ -25,7 +25,6 @@ func TestOnlyCompatibleSignaturesExtend(t *testing.T) {
 		{"python", "member", "Kv.put", "(self, **options: 'Unpack[A]') -> None",
 			[]string{"(self, n: 'int' = Ellipsis, **options: 'Unpack[A]') -> None"}, []string{"(self) -> None"}},
 		{"python", "other", "Kv.get(wait)", "int | None", []string{"int | float | None"}, []string{"int"}},
-		{"python", "member", "QueueEntry.group", "str", []string{"str | None"}, []string{"None"}},
 		{"python", "member", "Pair.value", "bytes", nil, []string{"bytes | None"}},
 		{"typescript", "member", "Kv.get", "get<T>(key: string, f?: (a: T, b: T) => void): Promise<T>;",
 			[]string{"get<T>(name: string | Uint8Array, f?: (a: T, b: T) => void, options?: Options): Promise<T>;"},
