@@ -61,7 +61,7 @@ class TestBroker:
     url: str = f"{SCHEME}://test"
     """What `connect` is given."""
 
-    def __init__(self, clock: Clock | None = None, latency: Callable[[], Seconds] | None = None) -> None:
+    def __init__(self, clock: Clock | None = None, latency: Callable[[], Seconds] | None = lambda: 0) -> None:
         """The clock is that of the clients. latency returns for how long a message is on its way."""
         self.clock: Clock = clock or Clock()
         self.latency: Callable[[], Seconds] = latency or (lambda: 0)
