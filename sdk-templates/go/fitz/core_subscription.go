@@ -100,7 +100,7 @@ func (n *subscription[T]) open(
 		}
 	}
 	if err == nil && !c.background(func() { n.end(n.keep(hold)) }) {
-		err = errClosed
+		n.end(n.keep(hold)) // a drain has ended with the reply: the request has succeeded, and the stream ends at once
 	}
 	return in(op.Name, pattern, err)
 }
