@@ -1496,7 +1496,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0x81560b14e2053e1cn;
+var specFingerprint = 0x37971dd762fd18c9n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3218,6 +3218,11 @@ var Engine = class {
       callHook(() => typeof done === "function" && done(error));
     }
   }
+  /** Tells the hook how many messages an operation moves, and which jobs it has received. */
+  count(info, messages, jobs2) {
+    if (this.hooks?.begin === void 0) return;
+    Object.assign(info, { messages }, jobs2 && { receivedHeaders: jobs2.map(({ headers }) => headers) });
+  }
   /** Is `operation` for a request that the SDK sends of its own accord. */
   background(op, route, run) {
     return this.operation(op, route, run, true);
@@ -4158,7 +4163,7 @@ var leaseChanged = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChan
 
 // ../../generated/typescript/src/base/stringify.ts
 function jsonOf(value) {
-  if (typeof value === "bigint") return String(value);
+  if (typeof value === "bigint") return "toJSON" in BigInt.prototype ? value : String(value);
   if (Array.isArray(value)) return value.map(jsonOf);
   return value && Object.getPrototypeOf(value) === Object.prototype ? toJSON.call(value) : value;
 }
@@ -9314,7 +9319,8 @@ var NoticeClient = class extends NoticeMethods {
    */
   publish(route, body, options = {}) {
     checkOptions(options, ["signal"], this.#engine);
-    return this.#engine.operation(noticePublish, route, () => {
+    return this.#engine.operation(noticePublish, route, (info) => {
+      this.#engine.count(info, 1);
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });
