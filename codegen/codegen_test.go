@@ -353,7 +353,7 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 	for want, change := range map[string]func(*model.Spec){
 		"ends with its reply":   func(s *model.Spec) { s.Domain("lease").Operation("acquire").Method = &model.Method{} },
 		"lease.release already": func(s *model.Spec) { s.Domain("lease").Operation("release").Method = &model.Method{} },
-		"queue.consume already": func(s *model.Spec) { send(s).SDKName = "consume" },
+		"queue.consume already": func(s *model.Spec) { s.Domain("queue").Operation("info").SDKName = "consume" },
 		"one of result":         func(s *model.Spec) { query(s).Method.Result = "" },
 		"has no unit":           func(s *model.Spec) { query(s).Reply[2].Name = "left_secs" },
 		"be called delay_ms":    func(s *model.Spec) { send(s).Request[1].Name = "delay_ms" },
