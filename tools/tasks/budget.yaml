@@ -7,12 +7,14 @@ groups:
   ci: [.ci/, tools/tasks/budget.yaml] # their effect on a part is in its variables and its list of files
   go-tests: ["*_test.go"]
   # The manifest has a hash of each generated file, so it changes with every SDK. Those files count themselves.
-  typescript: [sdk-templates/typescript/, generated/typescript/, &manifest generated/MANIFEST.gen.json]
+  # The page's script is a bundle of the TypeScript SDK, which the broker only serves.
+  typescript: [sdk-templates/typescript/, generated/typescript/, &manifest generated/MANIFEST.gen.json,
+    &bundle broker/page/static/page.js]
   python: [sdk-templates/python/, generated/python/, *manifest]
   rust: [sdk-templates/rust/, generated/rust/, *manifest]
   dotnet: [sdk-templates/dotnet/, generated/dotnet/, *manifest]
   sdks: [sdk-templates/typescript/, sdk-templates/python/, sdk-templates/rust/, sdk-templates/dotnet/,
-    generated/typescript/, generated/python/, generated/rust/, generated/dotnet/, *manifest]
+    generated/typescript/, generated/python/, generated/rust/, generated/dotnet/, *manifest, *bundle]
 
 # Inputs of every part, besides the toolchains' versions: variables (or prefixes that end with _) and programs.
 variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
@@ -91,6 +93,7 @@ packages:
     ignores: *not-go
     reads: [docs/reference/logs.md]
   - {below: [broker/cmd/fitzd/], ignores: *not-go, reads: [docs/operating/certificates.md, docs/operating/vault.md]}
+  - {below: [broker/page/, broker/admin/], ignores: *not-go, reads: [docs/reference/logs.md, *bundle]}
   - {below: [broker/config/], ignores: *not-go, reads: [docs/reference/commands/]}
   - {below: [broker/store/], ignores: *not-go, reads: [docs/development/change-a-layout.md]}
   - below: [broker/internal/e2e/, broker/lease/, broker/stream/, generated/go/wire/, sdk-templates/go/driver/,

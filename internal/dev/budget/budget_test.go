@@ -56,6 +56,9 @@ func TestEditOfAnSDKRunsOnlyWhatReadsIt(t *testing.T) {
 	sdks := []string{"typescript", "python", "rust", "dotnet"}
 	for _, edited := range sdks {
 		files := []string{"sdk-templates/" + edited + "/x", "generated/" + edited + "/x", "generated/MANIFEST.gen.json"}
+		if edited == "typescript" {
+			files = append(files, "broker/page/static/page.js")
+		}
 		expect := func(what string, in Inputs, want bool) {
 			if got := slices.ContainsFunc(files, in.Has); got != want {
 				t.Errorf("after an edit of the %s SDK, %s runs again: %v, want %v", edited, what, got, want)

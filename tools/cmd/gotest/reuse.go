@@ -64,8 +64,8 @@ func loadGraph(ctx context.Context) (map[string]node, error) {
 var reachesOtherCode = []string{"os/exec", "go/parser"}
 
 // inputsOf returns the test for the files that can affect a package's tests. What they link always counts, as do the
-// package's own files. The budget decides about the rest. Where it ignores anything, other Go files count only if the tests
-// can reach them.
+// package's own files, except an embedded file that the budget ignores by its whole name. The budget decides about the rest.
+// Where it ignores anything, other Go files count only if the tests can reach them.
 func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) func(file string) bool {
 	own := graph[p.importPath]
 	seen, linked, embedded := map[string]bool{}, map[string]bool{}, map[string]bool{}
@@ -74,7 +74,7 @@ func inputsOf(p *testPackage, graph map[string]node, declared budget.Inputs) fun
 		if isOurs && !seen[todo[0]] {
 			linked[path.Clean(n.dir())] = true
 			for _, file := range n.EmbedFiles {
-				embedded[n.dir()+file] = true
+				embedded[n.dir()+file] = !slices.Contains(declared.Ignores, n.dir()+file)
 			}
 			todo = append(todo, n.Imports...)
 		}

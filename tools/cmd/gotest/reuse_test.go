@@ -29,12 +29,13 @@ func TestPackageRunsAgainAfterAnEditOfWhatItReads(t *testing.T) {
 		t.Skip("runs the go command many times")
 	}
 	enterCachedModule(t, map[string]string{
-		budget.File:         "packages: [{below: [pure/, starts/], ignores: ['*.md', '*_test.go'], reads: [docs/read.md]}]",
+		budget.File:         "packages: [{below: [pure/, starts/], ignores: ['*.md', '*_test.go', deep/page.js], reads: [docs/read.md]}]",
 		"pure/x_test.go":    header + "import _ \"m/lib\"\n" + empty("A"),
 		"starts/x_test.go":  header + "import _ \"os/exec\"\n" + empty("A"),
 		"unknown/x_test.go": header + empty("A"),
 		"lib/x.go":          "package lib\nimport _ \"m/deep\"\n",
-		"deep/x.go":         "package deep\nimport _ \"embed\"\n//go:embed docs.md\nvar Text string\n",
+		"deep/x.go":         "package deep\nimport _ \"embed\"\n//go:embed docs.md\nvar Text string\n//go:embed page.js\nvar Page string\n",
+		"deep/page.js":      "",
 		"deep/docs.md":      "",
 		"program/x.go":      "package main\n",
 	})
@@ -65,6 +66,7 @@ func TestPackageRunsAgainAfterAnEditOfWhatItReads(t *testing.T) {
 		"pure/testdata/a.go": "pure starts unknown",
 		"deep/x.go":          "pure starts unknown",
 		"deep/docs.md":       "pure unknown",
+		"deep/page.js":       "unknown",
 		"program/x.go":       "starts unknown",
 		"docs/other.md":      "unknown",
 		"docs/read.md":       "pure starts unknown",
