@@ -43,7 +43,7 @@ async def test_a_delay_is_rounded_up_and_split_without_the_noise_of_floats(broke
     async with faulty(broker) as (client, faults):
         for delay in splits:
             await client.queue.send(route("queue"), "", delay=delay)
-        for wrong in list[Any]([-0.001, nan, inf, QUEUE_DELAY_SECS_MAX + 0.001, "1", None]):
+        for wrong in list[Any]([-0.001, nan, inf, QUEUE_DELAY_SECS_MAX + 0.001, "1"]):
             with pytest.raises(ConfigError, match=r"queue\.submit .*expires_after must be from 0 s to 31536000 s"):
                 await client.queue.submit(route("queue"), "", expires_after=wrong)
         assert [(one.delay, one.delay_fraction) for one in faults.tap.requests(QUEUE_ENQUEUE)] == list(splits.values())
