@@ -3,11 +3,13 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 type kvHoldCmd struct {
@@ -94,7 +96,15 @@ type keyTaker struct {
 	wait  *time.Duration // nil: no limit
 }
 
-func (*keyTaker) options() []fitz.Option { return nil }
+// options replaces the SDK's warnings, because the command reports a lost key itself. Only one other
+// warning can concern a hold.
+func (*keyTaker) options() []fitz.Option {
+	return []fitz.Option{fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
+		if e.Name == sdk.EventTokenRefreshFailed {
+			slog.Warn("the token was not refreshed, so the broker will end the session", "error", e.Err)
+		}
+	}})}
+}
 
 func (k *keyTaker) take(ctx context.Context, client *fitz.Client, waiting func()) (grant, error) {
 	hold := func(wait *time.Duration) (*fitz.HeldKey, error) {
