@@ -527,8 +527,8 @@ steps:
         - hold_alone: {link: $c, dir: down, message: rpc.unsubscribe_worker, as: "later_$c"} # it must not overtake
         - {start: rpc.serve, on: $c, as: $h, call: $call, args: {selector: $P}}
         - run: stop_and_answer
+        - run: "serving_at_$case.stop" # while the client is still in the session, so that only the drain can explain it
         - lift: "later_$c"
-        - run: "serving_at_$case.stop"
         - run: stopped
   - each:
       in: $in_flight.rpc.unsubscribe_worker

@@ -131,6 +131,9 @@ func (r *RPCClient) Serve(
 		close(w.done)
 		return nil, err
 	}
+	if w.serving.Err() != nil { // a drain has withdrawn the worker meanwhile, and finishes the calls that it already has
+		return nil, errClosed
+	}
 	return w, nil
 }
 
