@@ -150,6 +150,25 @@ func TestSpaceComesBackBesideALongLivedFile(t *testing.T) {
 	}
 }
 
+// T-17: a payload that a compaction has moved counts until its last owner is gone.
+func TestMovedFileKeepsItsOwners(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	files := uploadMany(t, w, 8)
+	own(w, 8, store.Files{Body: files[7]}, 0)
+	disown(w, 0, 7, 0)
+	w.Advance(3 * fileIdle)
+	if _, _, length := stored(w); length > medium*11/10 {
+		t.Fatalf("the packs have %d bytes, so none was compacted", length)
+	}
+	for i, want := range []int64{medium, 0} {
+		disown(w, 7+i, 8+i, 0)
+		w.Settle()
+		if got := w.Store.FileStore().Usage(1).CountedBytes(); got != want {
+			t.Errorf("with %d of 2 owners %d bytes count, want %d", 1-i, got, want)
+		}
+	}
+}
+
 // T-18: a removed payload that is still in its pack after a restart counts for nothing, and is
 // removed again.
 func TestRemovedFileDoesNotOutlastARestart(t *testing.T) {
