@@ -29,7 +29,7 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 	if m == nil {
 		m = metrics.NewSession(nil)
 	}
-	for _, end := range []ending{left, lost(nil), noSlot} {
+	for _, end := range []ending{left, lost(nil), noSlot, frozen} {
 		m.ClosesTotal.WithLabelValues(end.name)
 	}
 	for _, reason := range wire.CloseReasons {

@@ -271,7 +271,7 @@ func TestMetricsKeepConventions(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]int{ // from the beginning: increase() does not see the event that makes a series appear
-		"fitz_session_closes_total": len(wire.CloseReasons) + 3, "fitz_reload_failures_total": len(reload.Kinds), "fitz_auth_refusals_total": len(auth.Reasons),
+		"fitz_session_closes_total": len(wire.CloseReasons) + 4, "fitz_reload_failures_total": len(reload.Kinds), "fitz_auth_refusals_total": len(auth.Reasons),
 		"fitz_jwks_refreshes_total": 2, "fitz_preauth_evictions_total": 3, "fitz_upgrade_refusals_total": 2, "fitz_admin_refusals_total": 4,
 		"fitz_accept_failures_total": 3, "fitz_received_bytes_total": 3, "fitz_sessions": 3, "fitz_lease_requests_total": 7,
 	} {
