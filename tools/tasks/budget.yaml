@@ -13,6 +13,10 @@ groups:
   python: [sdk-templates/python/, generated/python/, *manifest]
   rust: [sdk-templates/rust/, generated/rust/, *manifest]
   dotnet: [sdk-templates/dotnet/, generated/dotnet/, *manifest]
+  # The Go SDK without the codecs and tables, which the broker and the conformance runner link too.
+  go: [sdk-templates/go/fitz/, sdk-templates/go/fitzquic/, sdk-templates/go/typed/, sdk-templates/go/driver/,
+    sdk-templates/go/adapters/, sdk-templates/go/examples/, generated/go/fitz/, generated/go/fitzquic/,
+    generated/go/fitzotel/, generated/go/fitzwatermill/]
   sdks: [sdk-templates/typescript/, sdk-templates/python/, sdk-templates/rust/, sdk-templates/dotnet/,
     generated/typescript/, generated/python/, generated/rust/, generated/dotnet/, *manifest, *bundle]
 
@@ -36,39 +40,45 @@ parts:
   - {task: "docs", minutes: 1}
   - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "check:compat", minutes: 6, holds: [dotnet], ignores: [docs, ci]}
-  - {task: "check:compat:behaviour", minutes: 2, holds: [cores], ignores: [docs, ci, go-tests, sdks]}
+  - {task: "check:compat:behaviour", minutes: 2, holds: [cores], ignores: [docs, ci, go-tests, go, sdks]}
   - {task: "test:slow", minutes: 3, holds: [cores]}
   - {task: "test:programs", minutes: 13, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}
 
-  - {task: "unit:typescript", minutes: 3, ignores: &not-typescript [docs, ci, go-tests, python, rust, dotnet]}
+  - {task: "unit:typescript", minutes: 3, ignores: &not-typescript [docs, ci, go-tests, go, python, rust, dotnet]}
   - {task: "check:sdk:typescript", minutes: 1, ignores: *not-typescript}
   - {task: "conformance:sdk:typescript", minutes: 1.5, holds: [conformance], ignores: *not-typescript}
-  - {task: "guides:typescript", minutes: 0.3, ignores: *not-typescript, reads: [docs/guides/, internal/dev/doctest/]}
-  - {task: "fleet:sdk:typescript", minutes: 0.7, holds: [fleet], ignores: *not-typescript, reads: [tools/cmd/fitz-up/]}
+  - {task: "guides:typescript", minutes: 0.3, ignores: &not-typescript-or-go [docs, ci, go-tests, python, rust, dotnet],
+    reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:typescript", minutes: 0.7, holds: [fleet], ignores: *not-typescript-or-go,
+    reads: [tools/cmd/fitz-up/]}
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
-  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript}
+  - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go}
 
-  - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, go-tests, typescript, rust, dotnet]}
+  - {task: "unit:python", minutes: 6, ignores: &not-python [docs, ci, go-tests, go, typescript, rust, dotnet]}
   - {task: "check:sdk:python", minutes: 1, ignores: *not-python}
   - {task: "conformance:sdk:python", minutes: 1.5, holds: [conformance], ignores: *not-python}
-  - {task: "guides:python", minutes: 0.3, ignores: *not-python, reads: [docs/guides/, internal/dev/doctest/]}
-  - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python, reads: [tools/cmd/fitz-up/]}
+  - {task: "guides:python", minutes: 0.3, ignores: &not-python-or-go [docs, ci, go-tests, typescript, rust, dotnet],
+    reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python-or-go, reads: [tools/cmd/fitz-up/]}
   - {task: "test:celery:oldest", minutes: 1, ignores: *not-python}
   - {task: "test:django", minutes: 1, ignores: *not-python}
 
-  - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, typescript, python, dotnet]}
+  - {task: "unit:rust", minutes: 6, ignores: &not-rust [docs, ci, go-tests, go, typescript, python, dotnet]}
   - {task: "check:sdk:rust", minutes: 1, ignores: *not-rust}
   - {task: "conformance:sdk:rust", minutes: 1.5, holds: [conformance], ignores: *not-rust}
-  - {task: "guides:rust", minutes: 0.3, ignores: *not-rust, reads: [docs/guides/, internal/dev/doctest/]}
-  - {task: "fleet:sdk:rust", minutes: 0.7, holds: [fleet], ignores: *not-rust, reads: [tools/cmd/fitz-up/]}
+  - {task: "guides:rust", minutes: 0.3, ignores: &not-rust-or-go [docs, ci, go-tests, typescript, python, dotnet],
+    reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:rust", minutes: 0.7, holds: [fleet], ignores: *not-rust-or-go, reads: [tools/cmd/fitz-up/]}
 
-  - {task: "unit:dotnet", minutes: 4, holds: [dotnet], ignores: &not-dotnet [docs, ci, go-tests, typescript, python, rust]}
+  - {task: "unit:dotnet", minutes: 4, holds: [dotnet],
+    ignores: &not-dotnet [docs, ci, go-tests, go, typescript, python, rust]}
   - {task: "check:sdk:dotnet", minutes: 1, holds: [dotnet], ignores: *not-dotnet}
   - {task: "conformance:sdk:dotnet", minutes: 1.5, holds: [conformance], ignores: *not-dotnet}
-  - {task: "guides:dotnet", minutes: 0.3, ignores: *not-dotnet, reads: [docs/guides/, internal/dev/doctest/]}
-  - {task: "fleet:sdk:dotnet", minutes: 0.7, holds: [fleet], ignores: *not-dotnet, reads: [tools/cmd/fitz-up/]}
+  - {task: "guides:dotnet", minutes: 0.3, ignores: &not-dotnet-or-go [docs, ci, go-tests, typescript, python, rust],
+    reads: [docs/guides/, internal/dev/doctest/]}
+  - {task: "fleet:sdk:dotnet", minutes: 0.7, holds: [fleet], ignores: *not-dotnet-or-go, reads: [tools/cmd/fitz-up/]}
 
   - {task: "conformance:bodies", minutes: 0.5, holds: [conformance], ignores: &not-go [docs, ci, go-tests, sdks]}
   - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/internal/dev/change"
+	"github.com/fitzwire/fitz/internal/dev/golist"
 	"github.com/fitzwire/fitz/internal/dev/taskfile"
 )
 
@@ -75,6 +76,57 @@ func TestEditOfAnSDKRunsOnlyWhatReadsIt(t *testing.T) {
 		for _, dir := range []string{"broker/queue/", "conformance/engine/", "tools/cmd/fitz/", "tools/cmd/fitz-up/"} {
 			expect(dir, b.InputsOf(dir), false)
 		}
+	}
+}
+
+// The tests of another SDK use no Go client, except the fleet's and those that run in a Go test which links it.
+func TestEditOfTheGoSDKRunsNoTestOfAnotherSDKAlone(t *testing.T) {
+	b, err := Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := []string{"sdk-templates/go/fitz/x.go", "generated/go/fitz/x.go", "generated/MANIFEST.gen.json"}
+	for _, p := range b.Parts {
+		want := strings.HasPrefix(p.Task, "fleet:") || strings.HasPrefix(p.Task, "guides:") || p.Task == "page:test"
+		isOfAnotherSDK := p.Task == "page:test" || strings.Contains(p.Task, ":sdk:") || strings.HasPrefix(p.Task, "unit:")
+		if got := slices.ContainsFunc(files, p.Has); (want || isOfAnotherSDK) && got != want {
+			t.Errorf("%s runs again: %v, want %v", p.Task, got, want)
+		}
+	}
+	for name, in := range b.Surfaces {
+		if got, want := slices.ContainsFunc(files, in.Has), name == "go" || name == "programs"; got != want {
+			t.Errorf("the surface %s is read again: %v, want %v", name, got, want)
+		}
+	}
+}
+
+// The parts that ignore the Go SDK build these programs. If one used it, CI would reuse a pass that no longer holds.
+// fitzd-test hosts package embedded, whose only use of the SDK is Hub.Connect, and does not call that.
+func TestProgramsOfOtherSDKsTestsDoNotUseTheGoSDK(t *testing.T) {
+	b, err := Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	type linked struct {
+		ImportPath string
+		Imports    []string
+	}
+	packages, err := golist.Packages[linked](t.Context(), root, "-deps", "-tags=testclock", "-json=ImportPath,Imports",
+		"./broker/cmd/...", "./conformance/cmd/...", "./tools/cmd/sdktest", "./tools/cmd/sdkparity",
+		"./tools/cmd/sdkbehaviour", "./tools/cmd/testbuild")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const module = "github.com/fitzwire/fitz/"
+	isOfSDK := func(path string) bool { return Matches(b.Groups["go"], strings.TrimPrefix(path, module)+"/") }
+	var users []string
+	for _, p := range packages {
+		if !isOfSDK(p.ImportPath) && slices.ContainsFunc(p.Imports, isOfSDK) {
+			users = append(users, p.ImportPath)
+		}
+	}
+	if want := []string{module + "broker/embedded"}; !slices.Equal(users, want) {
+		t.Errorf("%v import the Go SDK, want %v", users, want)
 	}
 }
 
