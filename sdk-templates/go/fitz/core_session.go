@@ -57,7 +57,7 @@ type session struct {
 	states            []any // of the domains; see stateOf
 	listeners         int   // how many things besides registrations expect pushes
 	talkers           int   // unanswered calls and running handlers, which will soon send more
-	unfinished        int   // open transactions, and requests that wait for the window
+	unfinished        int   // open transactions, requests that wait for the window, and a reply being handled
 }
 
 // request is a request of a session.

@@ -356,6 +356,10 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 		return nil
 	}
 	s.received(r)
+	if r.arrived != nil { // a drain must not end the session between a reply and its effect
+		s.unfinished++
+		defer s.count(-1)
+	}
 	s.vacate(r)
 	if r.queued != nil && r.queued(value) {
 		again := r.waiting
