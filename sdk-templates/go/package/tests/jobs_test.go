@@ -113,7 +113,8 @@ func TestKeptHandlerIsCancelledAtItsDeadline(t *testing.T) {
 			return ctx.Err()
 		})
 		time.Sleep(2 * time.Second)
-		broker.Stop()
+		broker.Network().Refuse(true) // a broker that stops sends GOAWAY, and may still answer the KEEP that follows it
+		broker.Network().Cut()
 		if got, want := <-ran, time.Hour-fitz.DefaultLostMarginMax; got != want {
 			t.Errorf("cancelled after %v, want %v", got, want)
 		}
