@@ -113,8 +113,11 @@ packages:
   - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
   - {below: [deploy/], ignores: [ci, go-tests, sdks]}
   - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
+  - below: [codegen/internal/breaking/, codegen/internal/wireshark/, codegen/selftest/] # they generate no SDK
+    ignores: [docs, ci, sdks]
+    reads: [docs/protocol/]
   - {below: [conformance/], ignores: [docs, ci, sdks], reads: &suite [docs/protocol/, docs/conformance/, "*/conformance.md"]}
-  - {below: [conformance/cmd/, conformance/coverage/], ignores: [docs, ci], reads: *suite}
+  - {below: [conformance/coverage/], ignores: [docs, ci], reads: *suite}
 
 # check:compat compares the surfaces of all SDKs and of the programs. It reuses each one that it has read with the same
 # inputs.

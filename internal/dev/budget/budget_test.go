@@ -73,7 +73,10 @@ func TestEditOfAnSDKRunsOnlyWhatReadsIt(t *testing.T) {
 		for name, in := range b.Surfaces {
 			expect("the surface "+name, in, name == edited)
 		}
-		for _, dir := range []string{"broker/queue/", "conformance/engine/", "tools/cmd/fitz/", "tools/cmd/fitz-up/"} {
+		for _, dir := range []string{
+			"broker/queue/", "codegen/internal/breaking/", "conformance/cmd/fitz-conformance/", "conformance/engine/",
+			"tools/cmd/fitz/", "tools/cmd/fitz-up/",
+		} {
 			expect(dir, b.InputsOf(dir), false)
 		}
 	}
