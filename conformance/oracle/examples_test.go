@@ -40,19 +40,22 @@ func TestExamplesOfMethodsHaveEdgesAndLaterFields(t *testing.T) {
 }
 
 func TestOnlyCapabilitiesOfLaterFieldsGetExamples(t *testing.T) {
-	var names []string
-	for _, c := range trial(t).laterCapabilities() {
+	var names, high []string
+	spec := trial(t)
+	for _, c := range spec.laterCapabilities() {
 		c := c.(map[string]any)
-		names = append(names, c["name"].(string))
-		if c["name"] == "job_starts" { // listed for its bit above 31, although no call of this spec needs it
+		name := c["name"].(string)
+		if spec.wire.bits[name]>>32 != 0 { // listed for its bit above 31, although no call of this spec needs it
+			high = append(high, name)
 			continue
 		}
+		names = append(names, name)
 		if len(c["supported"].([]any)) == 0 || len(c["unsupported"].([]any)) == 0 || len(c["asked"].([]any)) != 1 {
 			t.Errorf("%s lacks calls with it or without it, or is not asked for", c["name"])
 		}
 	}
-	if !slices.Equal(names, []string{"jobs", "workers", "job_starts"}) {
-		t.Errorf("got %v, want jobs, workers and job_starts", names)
+	if !slices.Equal(names, []string{"jobs", "workers"}) || !slices.Contains(high, "job_starts") {
+		t.Errorf("got %v and %v, want jobs and workers, and job_starts among the high bits", names, high)
 	}
 }
 

@@ -167,6 +167,7 @@ names.capabilities = {
   [30] = "kv_control",
   [31] = "call_headers",
   [32] = "job_starts",
+  [33] = "job_endings",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",

@@ -1072,7 +1072,12 @@ var Capability = {
   /**
    * A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use it.
    */
-  jobStarts: 4294967296n
+  jobStarts: 4294967296n,
+  /**
+   * Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
+   * cancels a running job.
+   */
+  jobEndings: 8589934592n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1496,7 +1501,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0x37971dd762fd18c9n;
+var specFingerprint = 0xb65f5efb357a34a7n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -58,10 +58,13 @@ const (
 	// CapJobStarts: a consumer starts a job's last attempt only when its reservation is stored, so a loss before that does
 	// not use it.
 	CapJobStarts Capabilities = 1 << 32
+	// CapJobEndings: jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a
+	// push that cancels a running job.
+	CapJobEndings Capabilities = 1 << 33
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -121,6 +124,8 @@ func capabilityName(bit Capabilities) string {
 		return "call_headers"
 	case CapJobStarts:
 		return "job_starts"
+	case CapJobEndings:
+		return "job_endings"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }

@@ -390,6 +390,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapKVControl), Name: "kv_control"},
 	{Number: uint64(CapCallHeaders), Name: "call_headers"},
 	{Number: uint64(CapJobStarts), Name: "job_starts"},
+	{Number: uint64(CapJobEndings), Name: "job_endings"},
 }
 
 // codeNames are the error codes.

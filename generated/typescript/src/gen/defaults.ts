@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0x37971dd762fd18c9n;
+export const specFingerprint = 0xb65f5efb357a34a7n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -75,6 +75,11 @@ export const Capability = {
    * A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use it.
    */
   jobStarts: 4294967296n,
+  /**
+   * Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
+   * cancels a running job.
+   */
+  jobEndings: 8589934592n,
 };
 
 export type { Refusal } from '../base/codec.js';

@@ -95,12 +95,18 @@ internal enum Capability : ulong
     /// it.
     /// </summary>
     JobStarts = 0x100000000,
+
+    /// <summary>
+    /// Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
+    /// cancels a running job.
+    /// </summary>
+    JobEndings = 0x200000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x1ffff000f;
+    public const Capability Announced = (Capability)0x3ffff000f;
 }
 
 internal static class Refusals

@@ -82,6 +82,10 @@ class Capability(IntFlag):
     """A consumer starts a job's last attempt only when its reservation is stored, so a loss before that does not use
     it.
     """
+    JOB_ENDINGS = 0x200000000
+    """Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
+    cancels a running job.
+    """
 
 
 CODED_STATUS: Final = 1
