@@ -940,6 +940,20 @@
       }
       return rightOf(wire.AccessRead), true
 
+- id: auth.await-grants-write
+  side: broker
+  breaks: [A-34]
+  what: lets an entry for following jobs also take and cancel them
+  killed_by: [A-34-AWAIT]
+  edits:
+  - file: broker/auth/permission.go
+    find: return rightOf(p.Level), true
+    put: |-
+      if fault("auth.await-grants-write") && p.Level == wire.AccessAwait {
+      	return rightOf(wire.AccessWrite), true
+      }
+      return rightOf(p.Level), true
+
 - id: auth.wildcard-writes-connectors
   side: broker
   breaks: [A-53]

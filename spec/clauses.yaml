@@ -96,7 +96,7 @@ clauses:
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
   A-33: {proof: [{test: broker/auth TestClauseA33}]}
-  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}, {test: broker/internal/e2e TestEveryOperationAgainstEveryGrant}, {scenario: auth/A-34-NARROW}]}
+  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}, {test: broker/internal/e2e TestEveryOperationAgainstEveryGrant}, {scenario: auth/A-34-NARROW}, {scenario: auth/A-34-AWAIT}]}
   A-35: {proof: [{test: broker/auth TestClauseA35}, {test: broker/auth TestScopePrefixes}]}
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}

@@ -27,6 +27,8 @@ func TestCovers(t *testing.T) {
 		{[]string{"queue://r/**"}, []string{"queue://**", "kv://**"}, true},
 		{[]string{"lease://too/deep/for/leases"}, []string{"kv://**"}, true},
 		{[]string{"queue://r/**#write"}, []string{"queue://r/**#send", "queue://r/**#consume"}, false},
+		{[]string{"queue://r/**#await"}, []string{"queue://r/**#send"}, false},
+		{[]string{"queue://r/**#await"}, []string{"queue://r/**#write"}, true},
 		{[]string{"queue://r/**"}, []string{"queue://r/**#read", "queue://r/**#write"}, false},
 		{[]string{"queue://**#read"}, []string{"queue://r/**#read"}, false},
 		{[]string{"kv://r/**", "notice://r/**"}, []string{"kv://r/**"}, false},

@@ -26,7 +26,7 @@ func (g Grant) Pattern() string { return g.selector.Text() }
 // include.
 func (g Grant) Levels() []wire.AccessLevel {
 	var levels []wire.AccessLevel
-	for level := wire.AccessRead; level <= wire.AccessServe; level++ {
+	for level := wire.AccessRead; rightOf(level) != 0; level++ {
 		if g.rights&rightOf(level) != 0 {
 			levels = append(levels, level)
 		}

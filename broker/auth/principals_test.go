@@ -194,7 +194,7 @@ func TestPrincipalsWildcardDoesNotWriteConnectors(t *testing.T) {
 }
 
 func TestNarrowGrantOfAnotherDomainIsMalformed(t *testing.T) {
-	for _, entry := range []string{"kv://**#send", "rpc://**#consume", "queue://**#call", "rpc://**#exchange", "stream://**#all"} {
+	for _, entry := range []string{"kv://**#send", "rpc://**#consume", "rpc://**#await", "queue://**#call", "rpc://**#exchange", "stream://**#all"} {
 		if _, ok := auth.ParseGrant(entry); ok {
 			t.Error(entry)
 		}

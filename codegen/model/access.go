@@ -17,6 +17,7 @@ var AccessLevels = []AccessLevel{
 	{"call", "may call a route", "write"},
 	{"serve", "may receive the calls of a route", "all"},
 	{"exchange", "may send the payload of a call or of its answer, which call and serve both allow", ""},
+	{"await", "may read and wait for the record of a job", "write"},
 }
 
 // Includes reports whether every permission that grants level also grants other.

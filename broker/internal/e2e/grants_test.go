@@ -21,6 +21,7 @@ import (
 var allowedBy = map[string]string{
 	"read": "read *", "write": "write *", "all": "*",
 	"send": "send write *", "consume": "consume write *", "call": "call write *", "serve": "serve *",
+	"await": "await write *",
 }
 
 // exampleOf returns a golden request of an operation that names a route, if the operation takes any.
@@ -75,7 +76,7 @@ func isFirstDenied(t *testing.T, c *rawclient.Client, record []byte) (denied boo
 //fitz:tier bulky
 func TestEveryOperationAgainstEveryGrant(t *testing.T) {
 	b := startGuarded(t, "dev=1")
-	grants := map[string][]string{"queue": {"send", "consume"}, "rpc": {"call", "serve"}}
+	grants := map[string][]string{"queue": {"send", "consume", "await"}, "rpc": {"call", "serve"}}
 	for _, p := range wire.Permissions {
 		record := exampleOf(t, p)
 		for _, grant := range append([]string{"read", "write", "*"}, grants[p.Scheme]...) {

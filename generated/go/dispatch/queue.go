@@ -532,7 +532,7 @@ func (t *Table) queueGet(s peer.Session, call peer.Call, value []byte) Outcome {
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessAwait, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -559,7 +559,7 @@ func (t *Table) queueWait(s peer.Session, call peer.Call, value []byte) Outcome 
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessAwait, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}

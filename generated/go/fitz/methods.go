@@ -1438,8 +1438,8 @@ type QueueGetOptions struct {
 }
 
 // Get returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
-// queue has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the capability
-// job_control.
+// queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported if
+// the broker lacks the capability job_control.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //
@@ -1465,8 +1465,8 @@ type QueueWaitOptions struct {
 
 // Wait waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over,
 // it returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
-// It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
-// conn.unsupported if the broker lacks the capability job_control.
+// It needs await access, which write access includes. Its time limit grows by wait, and cancelling it ends the wait
+// in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
 // storage.corrupt.

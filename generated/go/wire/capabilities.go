@@ -153,6 +153,8 @@ const (
 	AccessServe
 	// AccessExchange may send the payload of a call or of its answer, which call and serve both allow.
 	AccessExchange
+	// AccessAwait may read and wait for the record of a job.
+	AccessAwait
 )
 
 // String returns the name of the level.
@@ -176,6 +178,8 @@ func (a AccessLevel) String() string {
 		return "serve"
 	case AccessExchange:
 		return "exchange"
+	case AccessAwait:
+		return "await"
 	}
 	return "none"
 }
@@ -191,6 +195,8 @@ func (a AccessLevel) Within() AccessLevel {
 		return AccessWrite
 	case AccessServe:
 		return AccessAll
+	case AccessAwait:
+		return AccessWrite
 	}
 	return 0
 }
@@ -247,8 +253,8 @@ var Permissions = []Permission{
 	{TypeQueueConfigure, "queue.configure", "queue", AccessAll, false},
 	{TypeQueueInfo, "queue.info", "queue", AccessRead, false},
 	{TypeQueuePurge, "queue.purge", "queue", AccessAll, false},
-	{TypeQueueGet, "queue.get", "queue", AccessWrite, false},
-	{TypeQueueWait, "queue.wait", "queue", AccessWrite, false},
+	{TypeQueueGet, "queue.get", "queue", AccessAwait, false},
+	{TypeQueueWait, "queue.wait", "queue", AccessAwait, false},
 	{TypeQueueProgress, "queue.progress", "queue", AccessConsume, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},

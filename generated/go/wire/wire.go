@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xb65f5efb357a34a7
+	SpecFingerprint uint64 = 0x110cd800cd16ccf8
 	HelloVersion           = 1
 )
 

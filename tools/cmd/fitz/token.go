@@ -29,7 +29,7 @@ const secretMax = 64 << 10
 type mintCmd struct {
 	SecretFile string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that contains the HS256 secret; a trailing newline is ignored. Without it, the secret comes from ${token_secret_env}."`
 	Family     string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that selects the family (tenant)."`
-	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *, for queues also send or consume, and for RPC also call or serve; without #ACCESS it is *."`
+	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *, for queues also send, consume or await, and for RPC also call or serve; without #ACCESS it is *."`
 	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Subject (the sub claim)."`
 	Issuer     string        `name:"issuer" default:"" placeholder:"NAME" help:"Issuer (the iss claim). It must be empty if the broker has no issuer configured."`
 	Audience   []string      `name:"audience" type:"names" default:"${token_audience}" placeholder:"NAME" help:"Audience (the aud claim)."`
@@ -84,7 +84,7 @@ func (c *mintCmd) check() error {
 	}
 	for _, entry := range c.Permission {
 		if _, ok := auth.ParseGrant(entry); !ok {
-			return usage("--permission %s is not a pattern followed by #read, #write or #*, for queues also #send or #consume, and for RPC also #call or #serve", strconv.Quote(entry))
+			return usage("--permission %s is not a pattern followed by #read, #write or #*, for queues also #send, #consume or #await, and for RPC also #call or #serve", strconv.Quote(entry))
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 )
 
 type checkTokenCmd struct {
-	Action string `arg:"" help:"An access such as read, write, send, consume, call or serve, or an operation such as queue.send or stream.delete."`
+	Action string `arg:"" help:"An access such as read, write, send, consume, await, call or serve, or an operation such as queue.send or stream.delete."`
 	Route  string `arg:"" help:"The route or selector."`
 	Token  string `arg:"" optional:"" help:"The token, or - to read it from standard input. By default the one that other commands present, or else standard input."`
 

@@ -259,13 +259,15 @@ func TestInspectRefuses(t *testing.T) {
 
 func TestTokenCheck(t *testing.T) {
 	token := inspected(t, func(c *devtoken.Claims) {
-		c.Permissions = []string{"queue://r/**#send", "rpc://r/**#write", "kv://**", "stream://r/**#write", "schedule://r/**#read"}
+		c.Permissions = []string{"queue://r/**#send", "rpc://r/**#write", "kv://**", "stream://r/**#write", "schedule://r/**#read",
+			"queue://r/a/q#await"}
 	})
 	const contains = ", or one that contains it\n"
 	for line, want := range map[string]string{
 		"send queue://r/a/q":                "allowed by queue://r/**#send\n",
 		"queue.enqueue_batch queue://r/a/q": "allowed by queue://r/**#send\n",
 		"queue.send queue://r/a/q":          "allowed by queue://r/**#send\n",
+		"queue.wait queue://r/a/q":          "allowed by queue://r/a/q#await\n",
 		"kv.put kv://r/a/k":                 "allowed by kv://**#*\n",
 		"call rpc://r/a":                    "allowed by rpc://r/**#write\n",
 		"write kv://fitz-connect/a/b":       "allowed by kv://**#*\n",

@@ -285,8 +285,8 @@ class BlockingQueueMethods(Domain):
 
     def get(self, route: str, message_id: int) -> QueueJobRecord:
         """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
-        queue has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the
-        capability job_control.
+        queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported
+        if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         message_id: The ID that sending returned.
@@ -296,8 +296,8 @@ class BlockingQueueMethods(Domain):
     def wait(self, route: str, message_id: int, wait: Seconds | timedelta) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
         returns the record in its present state. Use keep_finished, or a job that finishes before the call is
-        unknown. It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker.
-        It fails with conn.unsupported if the broker lacks the capability job_control.
+        unknown. It needs await access, which write access includes. Its time limit grows by wait, and cancelling it
+        ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
         storage.corrupt.
         route: The queue.
