@@ -3804,6 +3804,18 @@
     put: |-
       case g.concurrency > 0 && !(fault("queue.concurrency-exceeded") && running == g.concurrency) &&
 
+- id: queue.rate-exceeded-after-idle-time
+  side: broker
+  breaks: [Q-62]
+  what: delivers a full bucket on top of a rate without a burst
+  killed_by: [CONTROL-RATE]
+  edits:
+  - file: broker/queue/internal/throttle/window.go
+    find: |-
+      w.total < w.limit
+    put: |-
+      w.total < w.limit || fault("queue.rate-exceeded-after-idle-time")
+
 - id: queue.bucket-full-at-start
   side: broker
   breaks: [Q-62]

@@ -237,7 +237,7 @@ clauses:
   # job-control.md
   Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
   Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
-  Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
+  Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestUnstartedReleaseReturnsItsTokenOnce}, {test: broker/queue/internal/throttle TestNoPeriodExceedsARateWithoutABurst}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}, {scenario: queue/CONTROL-RATE}, {scenario: queue/CONTROL-SDK-UNSTARTED}]}
   Q-63: {proof: [{test: broker/queue TestPurgeRemovesJobsAndRecords}, {test: broker/queue TestFailingHeadHoldsItsGroup}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
   Q-69: {proof: [{test: broker/queue TestPolicySetsAttemptsAndBackoff}, {test: broker/queue TestDeadLettersAgeFromTheirDeath}, {scenario: queue/CONTROL-ATTEMPTS}]}
   Q-64: {proof: [{test: broker/queue TestPriorityPrecedesPositionAndOutlastsRetries}, {scenario: queue/CONTROL-PRIORITY}]}

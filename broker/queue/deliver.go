@@ -123,7 +123,10 @@ func deliver(f *family, r *matching.Request, taken []reservation, waited time.Du
 	}
 	d.value = domain.Append(d.value[:0], reply)
 	if !r.Worker.Session.Reply(r.Call, d.value) { // the jobs return
-		endReservations(f, taken, func(j *backlog.Job) { f.attempts.lose(j, outcome.Released, backlog.Blameless) })
+		endReservations(f, taken, func(j *backlog.Job) {
+			j.RefundRate()
+			f.attempts.lose(j, outcome.Released, backlog.Blameless)
+		})
 	}
 	d.plain.Messages, d.routed.Messages = emptied(d.plain.Messages), emptied(d.routed.Messages)
 	d.detailed.Deliveries = emptied(d.detailed.Deliveries)

@@ -111,6 +111,26 @@ func TestRateIsATokenBucket(t *testing.T) {
 	w.delivered(parked, "x")
 }
 
+func TestUnstartedReleaseReturnsItsTokenOnce(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	unstarted := func(x settlement) settlement {
+		x.Unstarted, x.HasUnstarted = true, true
+		return x
+	}
+	s.send(plain("early", "a", "b", "c", "d")...)
+	early := s.take(1, "early")[0]
+	s.configure(settings{Rate: 1, HasRate: true, RatePeriod: hourMs, HasRatePeriod: true, Burst: 3, HasBurst: true})
+	held := s.take(9, "a b c")
+	s.settle(unstarted(outcome(early, release, "")), outcome(held[0], release, ""), unstarted(outcome(held[1], complete, "")))
+	parked := w.session().request(wire.TypeQueueTake, taking(9, 30))
+	equal(t, parked.Answered(), false)
+	s.settle(unstarted(outcome(held[2], release, "")))
+	w.delivered(parked, "early")
+	equal(t, s.stale(unstarted(outcome(held[2], release, "")), unstarted(outcome(early, release, ""))), 2)
+	s.take(9, "")
+}
+
 func TestPolicySetsAttemptsAndBackoff(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.QueueAttemptsMax = 9 })
 	s := w.controlling()

@@ -53,6 +53,9 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			if j != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
 				changes.countUnconfirmed(f, j, &x)
 			}
+			if x.Unstarted && x.Outcome == wire.QueueOutcomeRelease && j != nil && j.Token() == x.Token {
+				j.RefundRate()
+			}
 			if isStub(j, x.Token) {
 				changes.removeStub(f, j)
 			}

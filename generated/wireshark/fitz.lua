@@ -1214,6 +1214,12 @@ layouts["queue.settlement_job_control"] = {
   {name = "result", kind = "bytes", presence = "flag",
     doc = "For complete. It becomes part of the job's record."},
 }
+layouts["queue.settlement_job_endings"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "unstarted", kind = "bool", presence = "flag",
+    doc = "For release. No handler has started the job, so its delivery does not count for the queue's rate."},
+}
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
@@ -1403,6 +1409,8 @@ layouts["queue.settle.request"] = {
     doc = "The tokens of those retries whose handler returned without an error after it was cancelled."},
   {name = "settlements_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_control"}, presence = "tail_flag",
     doc = "The later fields of settlements, for each item that has any, by rising index."},
+  {name = "settlements_job_endings", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_endings"}, presence = "tail_flag",
+    doc = "The later fields of settlements, for each item that has any, by rising index."},
 }
 layouts["queue.settle.reply"] = {
   {name = "stale", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
@@ -1468,7 +1476,7 @@ layouts["queue.configure.request"] = {
   {name = "rate_period", kind = "number", size = 8, unit = "ms", presence = "flag",
     doc = "The period of the rate, or 0 for one second."},
   {name = "burst", kind = "number", size = 4, presence = "flag",
-    doc = "The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one."},
+    doc = "The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the rate."},
   {name = "group_concurrency", kind = "number", size = 4, presence = "flag",
     doc = "The most jobs of one group that run at once, or 0 for one. Only one keeps their order."},
   {name = "max_attempts", kind = "number", size = 4, presence = "flag",

@@ -26,7 +26,7 @@ steps:
   - {do: queue.info, on: p, args: {route: $R}, ok: {gate: concurrency, running: 2, ready: 7}}
   - {do: queue.settle, on: p, args: {route: $R, settlements: [{message_id: $m.message_id, token: $m.token, sent_at: $m.sent_at, outcome: complete}]}}
   - {do: queue.take, on: p, args: $take, ok: {deliveries: [{body: j3}]}}
-  # A new bucket is full, and a release refunds nothing.
+  # A new bucket is full, and a release without the mark refunds nothing.
   - {do: queue.configure, on: p, args: {route: $R, concurrency: 0, rate: 1, burst: 2}}
   - {do: queue.take, on: p, args: $take, ok: {deliveries: [{body: j4}, {body: j5}]}, save: {m: deliveries.1}}
   - {do: queue.settle, on: p, args: {route: $R, settlements: [{message_id: $m.message_id, token: $m.token, sent_at: $m.sent_at, outcome: release}]}}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // intake is the part of a consumer that reserves messages, with one TAKE in flight.
@@ -136,7 +135,7 @@ func (k *QueueConsumer) reviewBuffer(now time.Duration) {
 	k.buffer = slices.DeleteFunc(k.buffer, func(j *job) bool {
 		ended := j.session.hasEnded()
 		if ended {
-			k.settle(j.delivery, j.settlement(wire.QueueOutcomeRelease, ""))
+			k.settle(j.delivery, j.unstartedRelease())
 		}
 		return ended
 	})
@@ -158,7 +157,7 @@ func (k *QueueConsumer) reviewBuffer(now time.Duration) {
 func (k *QueueConsumer) releaseBuffer(first int) {
 	first = min(first, len(k.buffer))
 	for _, j := range k.buffer[first:] {
-		k.settle(j.delivery, j.settlement(wire.QueueOutcomeRelease, ""))
+		k.settle(j.delivery, j.unstartedRelease())
 	}
 	k.buffer = slices.Delete(k.buffer, first, len(k.buffer))
 }
@@ -168,7 +167,7 @@ func (k *QueueConsumer) releaseDeliveries(deliveries []*delivery) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, d := range deliveries {
-		k.settle(d, d.settlement(wire.QueueOutcomeRelease, ""))
+		k.settle(d, d.unstartedRelease())
 	}
 	notify(k.wake)
 }

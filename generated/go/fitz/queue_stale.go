@@ -2,7 +2,11 @@
 
 package fitz
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
 
 // staleMessages are received messages of an ended session that the program has finished with or never saw. The broker
 // still holds those with a group, a unique key or a concurrency limit, so the next session releases them
@@ -38,5 +42,7 @@ func (stale *staleMessages) release(s *session) {
 	waiting := stale.waiting
 	stale.waiting = nil
 	stale.mu.Unlock()
-	s.releaseMessages(waiting)
+	s.postReleases(waiting, func(d *delivery) wire.QueueSettlement {
+		return d.settlement(wire.QueueOutcomeRelease, "")
+	})
 }

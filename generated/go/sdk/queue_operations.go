@@ -280,6 +280,9 @@ var QueueSettleOperation = Operation{
 			if item.HasResult {
 				needs |= wire.CapJobControl
 			}
+			if item.HasUnstarted {
+				needs |= wire.CapJobEndings
+			}
 		}
 		return needs
 	},
@@ -287,7 +290,7 @@ var QueueSettleOperation = Operation{
 }
 
 // QueueSettle: end reservations in one queue, each with its outcome. It is safe to resend. The broker may reject it
-// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 func QueueSettle(ctx context.Context, c Caller, request *wire.QueueSettleRequest) (reply wire.QueueSettleReply, err error) {
 	err = c.Exchange(ctx, &QueueSettleOperation, request.Route, request, &reply)
 	return reply, err

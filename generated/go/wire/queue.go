@@ -766,6 +766,10 @@ type QueueSettlement struct {
 	// HasResult and only in the carrier of a list.
 	Result    []byte
 	HasResult bool
+	// For release. No handler has started the job, so its delivery does not count for the queue's rate; on the wire only
+	// with HasUnstarted and only in the carrier of a list.
+	Unstarted    bool
+	HasUnstarted bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -810,16 +814,18 @@ func (m *QueueSettlement) write(w *codec.Writer) {
 
 // QueueSettlementView is a QueueSettlement whose text, bytes and lists alias the value that it was read from.
 type QueueSettlementView struct {
-	MessageID uint64
-	Token     uint64
-	SentAt    uint64
-	Outcome   QueueOutcome
-	Delay     uint64
-	HasDelay  bool
-	Reason    []byte
-	HasReason bool
-	Result    []byte
-	HasResult bool
+	MessageID    uint64
+	Token        uint64
+	SentAt       uint64
+	Outcome      QueueOutcome
+	Delay        uint64
+	HasDelay     bool
+	Reason       []byte
+	HasReason    bool
+	Result       []byte
+	HasResult    bool
+	Unstarted    bool
+	HasUnstarted bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -834,16 +840,18 @@ func (v *QueueSettlementView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSettlementView) Owned() QueueSettlement {
 	return QueueSettlement{
-		MessageID: v.MessageID,
-		Token:     v.Token,
-		SentAt:    v.SentAt,
-		Outcome:   v.Outcome,
-		Delay:     v.Delay,
-		HasDelay:  v.HasDelay,
-		Reason:    string(v.Reason),
-		HasReason: v.HasReason,
-		Result:    append([]byte(nil), v.Result...),
-		HasResult: v.HasResult,
+		MessageID:    v.MessageID,
+		Token:        v.Token,
+		SentAt:       v.SentAt,
+		Outcome:      v.Outcome,
+		Delay:        v.Delay,
+		HasDelay:     v.HasDelay,
+		Reason:       string(v.Reason),
+		HasReason:    v.HasReason,
+		Result:       append([]byte(nil), v.Result...),
+		HasResult:    v.HasResult,
+		Unstarted:    v.Unstarted,
+		HasUnstarted: v.HasUnstarted,
 	}
 }
 
@@ -1828,6 +1836,80 @@ func (v *QueueSettlementJobControlView) read(r *codec.Reader) {
 	v.Index = r.U32(&fieldQueueSettlementJobControl_Index)
 	if v.HasResult = r.Bool(&fieldQueueSettlementJobControl_Result); v.HasResult {
 		v.Result = r.Bytes(&fieldQueueSettlementJobControl_Result, bounds.QueueResultBytesMax)
+	}
+}
+
+// QueueSettlementJobEndings is a part of other values. The fields of one settlement that need job_endings.
+type QueueSettlementJobEndings struct {
+	// The item, from 0.
+	Index uint32
+	// For release. No handler has started the job, so its delivery does not count for the queue's rate; on the wire only
+	// with HasUnstarted.
+	Unstarted    bool
+	HasUnstarted bool
+}
+
+// Sizes of a QueueSettlementJobEndings on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettlementJobEndingsMinSize = 5
+	QueueSettlementJobEndingsMaxSize = 6
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettlementJobEndings) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettlementJobEndings)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettlementJobEndings) DecodeValue(value []byte) error {
+	var v QueueSettlementJobEndingsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettlementJobEndings) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasUnstarted)
+	if m.HasUnstarted {
+		w.Bool(m.Unstarted)
+	}
+}
+
+// QueueSettlementJobEndingsView is a QueueSettlementJobEndings whose text, bytes and lists alias the value that it was
+// read from.
+type QueueSettlementJobEndingsView struct {
+	Index        uint32
+	Unstarted    bool
+	HasUnstarted bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettlementJobEndingsView) DecodeValue(value []byte) error {
+	*v = QueueSettlementJobEndingsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettlementJobEndings)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettlementJobEndingsView) Owned() QueueSettlementJobEndings {
+	return QueueSettlementJobEndings{
+		Index:        v.Index,
+		Unstarted:    v.Unstarted,
+		HasUnstarted: v.HasUnstarted,
+	}
+}
+
+func (v *QueueSettlementJobEndingsView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueSettlementJobEndings_Index)
+	if v.HasUnstarted = r.Bool(&fieldQueueSettlementJobEndings_Unstarted); v.HasUnstarted {
+		v.Unstarted = r.Bool(&fieldQueueSettlementJobEndings_Unstarted)
 	}
 }
 
@@ -3962,7 +4044,7 @@ func (v *QueueKeepReplyView) read(r *codec.Reader) {
 // QueueSettleRequest asks for queue.settle (message 213). End reservations in one queue, each with its outcome. It is
 // safe to resend.
 //
-// Rules.
+// Rules.
 type QueueSettleRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -3999,19 +4081,26 @@ func (m *QueueSettleRequest) DecodeValue(value []byte) error {
 
 func (m *QueueSettleRequest) write(w *codec.Writer) {
 	carrierSettlementsJobControl := countQueueSettlementJobControl(m.Settlements)
+	carrierSettlementsJobEndings := countQueueSettlementJobEndings(m.Settlements)
 	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
-	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 {
+	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
 		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
 	}
-	if carrierSettlementsJobControl != 0 {
+	if carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 {
 		w.Bool(carrierSettlementsJobControl != 0)
 	}
 	if carrierSettlementsJobControl != 0 {
 		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobControl)
+	}
+	if carrierSettlementsJobEndings != 0 {
+		w.Bool(carrierSettlementsJobEndings != 0)
+	}
+	if carrierSettlementsJobEndings != 0 {
+		writeQueueSettlementJobEndingsList(w, &fieldQueueSettleRequest_SettlementsJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobEndings)
 	}
 }
 
@@ -4058,11 +4147,18 @@ func (v *QueueSettleRequestView) read(r *codec.Reader) {
 		v.Settlements.laterJobControl = carrier.list
 		r.Carrier(&fieldQueueSettleRequest_SettlementsJobControl, start, v.Settlements.fitsJobControl())
 	}
+	if r.More() && r.Bool(&fieldQueueSettleRequest_SettlementsJobEndings) {
+		start := r.Offset()
+		var carrier QueueSettlementJobEndingsList
+		carrier.read(r, &fieldQueueSettleRequest_SettlementsJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Settlements.laterJobEndings = carrier.list
+		r.Carrier(&fieldQueueSettleRequest_SettlementsJobEndings, start, v.Settlements.fitsJobEndings())
+	}
 }
 
 // QueueSettleReply is the success of queue.settle (message 213).
 //
-// Rules.
+// Rules.
 type QueueSettleReply struct {
 	// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
 	// queue_batch_max items.
@@ -4740,8 +4836,8 @@ type QueueConfigureRequest struct {
 	// HasRatePeriod.
 	RatePeriod    uint64
 	HasRatePeriod bool
-	// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most queue_rate_max, on
-	// the wire only with HasBurst.
+	// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the
+	// rate; at most queue_rate_max, on the wire only with HasBurst.
 	Burst    uint32
 	HasBurst bool
 	// The most jobs of one group that run at once, or 0 for one. Only one keeps their order; on the wire only with
@@ -6328,6 +6424,7 @@ func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListSha
 type QueueSettlementList struct {
 	list            codec.List
 	laterJobControl codec.List
+	laterJobEndings codec.List
 }
 
 // Len returns the number of elements.
@@ -6340,11 +6437,15 @@ func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 	return func(yield func(QueueSettlementView) bool) {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
+		laterJobEndings := l.laterJobEndings.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueSettlementView
 			item.read(&r)
 			if laterJobControl.AtIndex(index) {
 				item.mergeJobControl(&laterJobControl)
+			}
+			if laterJobEndings.AtIndex(index) {
+				item.mergeJobEndings(&laterJobEndings)
 			}
 			if !yield(item) {
 				return
@@ -6424,6 +6525,58 @@ func (l *QueueSettlementList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+// countQueueSettlementJobEndings returns the number of items that have any of the carrier's fields.
+func countQueueSettlementJobEndings(items []QueueSettlement) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasUnstarted
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueSettlementJobEndingsList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueSettlementJobEndings{Index: uint32(i)}
+		from := &items[i]
+		element.Unstarted, element.HasUnstarted = from.Unstarted, from.HasUnstarted
+		if element.HasUnstarted {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobEndings reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueSettlementView) mergeJobEndings(r *codec.Reader) bool {
+	var item QueueSettlementJobEndingsView
+	item.read(r)
+	v.Unstarted, v.HasUnstarted = item.Unstarted, item.HasUnstarted
+	return true
+}
+
+// fitsJobEndings reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueSettlementList) fitsJobEndings() bool {
+	r, walk := l.list.Walk()
+	laterJobEndings := l.laterJobEndings.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueSettlementView
+		item.read(&r)
+		if laterJobEndings.AtIndex(index) && !item.mergeJobEndings(&laterJobEndings) {
+			return false
+		}
+	}
+	return !laterJobEndings.More()
 }
 
 func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
@@ -6784,6 +6937,51 @@ func (l *QueueSettlementJobControlList) read(r *codec.Reader, f *codec.Field, sh
 	walk := r.List(f, QueueSettlementJobControlMinSize, shape)
 	for walk.Next(r) {
 		var item QueueSettlementJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueSettlementJobEndingsList is a list inside a received value. It was checked when it was read.
+type QueueSettlementJobEndingsList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueSettlementJobEndingsList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueSettlementJobEndingsList) All() iter.Seq[QueueSettlementJobEndingsView] {
+	return func(yield func(QueueSettlementJobEndingsView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueSettlementJobEndingsView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueSettlementJobEndingsList) Owned() []QueueSettlementJobEndings {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueSettlementJobEndings, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueSettlementJobEndingsList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueSettlementJobEndingsMinSize, shape)
+	for walk.Next(r) {
+		var item QueueSettlementJobEndingsView
 		item.read(r)
 	}
 	l.list = walk.End(r)

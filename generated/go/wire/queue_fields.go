@@ -163,6 +163,13 @@ var (
 	fieldQueueSettlementJobControl_Result = codec.Field{Name: "queue.settlement_job_control.result", Bound: "queue_result_bytes_max"}
 )
 
+// Fields of QueueSettlementJobEndings as errors name them.
+var (
+	valueQueueSettlementJobEndings           = codec.Field{Name: "queue.settlement_job_endings"}
+	fieldQueueSettlementJobEndings_Index     = codec.Field{Name: "queue.settlement_job_endings.index"}
+	fieldQueueSettlementJobEndings_Unstarted = codec.Field{Name: "queue.settlement_job_endings.unstarted"}
+)
+
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68"
 
 // Fields of QueueEnqueueRequest as errors name them.
@@ -383,7 +390,7 @@ var (
 	fieldQueueKeepReply_Granted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
 )
 
-const rulesQueueSettleRequest = "Q-17, Q-47, Q-48"
+const rulesQueueSettleRequest = "Q-17, Q-47, Q-48, Q-62"
 
 // Fields of QueueSettleRequest as errors name them.
 var (
@@ -392,9 +399,10 @@ var (
 	fieldQueueSettleRequest_Settlements           = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_Unconfirmed           = codec.Field{Name: "queue.settle.unconfirmed", Bound: "queue_batch_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_SettlementsJobControl = codec.Field{Name: "queue.settle.settlements_job_control", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_SettlementsJobEndings = codec.Field{Name: "queue.settle.settlements_job_endings", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 )
 
-const rulesQueueSettleReply = "Q-17, Q-47, Q-48"
+const rulesQueueSettleReply = "Q-17, Q-47, Q-48, Q-62"
 
 // Fields of QueueSettleReply as errors name them.
 var (

@@ -733,6 +733,27 @@ var layoutQueueSettlementJobControl = codec.Layout{
 	},
 }
 
+var layoutQueueSettlementJobEndings = codec.Layout{
+	Name:  "queue.settlement_job_endings",
+	Doc:   "The fields of one settlement that need job_endings.",
+	Value: &valueQueueSettlementJobEndings,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueSettlementJobEndings_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "unstarted",
+			Field:    &fieldQueueSettlementJobEndings_Unstarted,
+			Type:     codec.TypeBool,
+			Doc:      "For release. No handler has started the job, so its delivery does not count for the queue's rate.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueEnqueueRequest = codec.Layout{
 	Name:  "queue.enqueue",
 	Doc:   "Store one message.",
@@ -1588,6 +1609,17 @@ var layoutQueueSettleRequest = codec.Layout{
 			Carrier:  true,
 			Extends:  1,
 		},
+		{
+			Name:     "settlements_job_endings",
+			Field:    &fieldQueueSettleRequest_SettlementsJobEndings,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of settlements, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "settlements_job_endings", Field: &fieldQueueSettleRequest_SettlementsJobEndings, Type: codec.TypePart, Doc: "The later fields of settlements, for each item that has any, by rising index.", Part: &layoutQueueSettlementJobEndings},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
 	},
 }
 
@@ -1879,7 +1911,7 @@ var layoutQueueConfigureRequest = codec.Layout{
 			Name:     "burst",
 			Field:    &fieldQueueConfigureRequest_Burst,
 			Type:     codec.TypeU32,
-			Doc:      "The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one.",
+			Doc:      "The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the rate.",
 			Ranged:   true,
 			Most:     bounds.QueueRateMax,
 			Presence: codec.Flagged,

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x110cd800cd16ccf8
+	SpecFingerprint uint64 = 0x2901304407afec98
 	HelloVersion           = 1
 )
 

@@ -76,7 +76,7 @@ func (k *QueueConsumer) startNext(now time.Duration) *job {
 		j := k.buffer[0]
 		k.buffer[0], k.buffer = nil, k.buffer[1:]
 		if now >= j.deadline {
-			k.settle(j.delivery, j.settlement(wire.QueueOutcomeRelease, ""))
+			k.settle(j.delivery, j.unstartedRelease())
 			continue
 		}
 		if k.overdue > 0 && k.hogsSlots(j) {
@@ -204,7 +204,7 @@ func (k *QueueConsumer) finish(j *job, err error, reason string) {
 	}
 	switch {
 	case j.unstarted:
-		k.decide(j, j.settlement(wire.QueueOutcomeRelease, ""))
+		k.decide(j, j.unstartedRelease())
 	case err == nil && (!j.decided || j.imposed):
 		if cancelled && j.watched.noticed.Load() && !k.options.CompleteOnReturn {
 			k.settleUnconfirmed(j)
@@ -266,6 +266,9 @@ func (j *job) interruption() wire.QueueSettlement {
 	if j.timedOut || j.stalled {
 		cause := context.Cause(j.ctx)
 		return j.failure(cause, cause.Error())
+	}
+	if j.fetchesBody {
+		return j.unstartedRelease()
 	}
 	return j.settlement(wire.QueueOutcomeRelease, "")
 }

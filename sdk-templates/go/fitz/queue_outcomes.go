@@ -205,6 +205,7 @@ func (b batch) request(s *session) *wire.QueueSettleRequest {
 	for i, o := range b {
 		m.Settlements[i] = o.settlement
 		m.Settlements[i].HasResult = o.settlement.HasResult && s.has(wire.CapJobControl)
+		m.Settlements[i].HasUnstarted = o.settlement.HasUnstarted && s.has(wire.CapJobEndings)
 		if o.unconfirmed && s.has(wire.CapWorkers) {
 			m.Unconfirmed, m.HasUnconfirmed = append(m.Unconfirmed, o.settlement.Token), true
 		}
@@ -221,6 +222,10 @@ func (o *outcome) size() int {
 	size := wire.QueueSettlementMinSize + delayAndReasonLength + len(o.settlement.Reason)
 	if o.unconfirmed {
 		size += 1 + 4 + 8 // its token, and the flag and count of that list
+	}
+	if o.settlement.HasUnstarted {
+		const element, carrier = 4 + 8, 3 + 4 // its index, flags and mark; the trailing flags and the count
+		size += element + carrier
 	}
 	if o.settlement.HasResult {
 		const element, carrier = 4 + 1 + 4, 2 + 4 // index, flag and length; the trailing flags and the count

@@ -112,15 +112,28 @@ func (s *session) readBodies(ctx context.Context, deliveries []*delivery) ([]*de
 	return whole, nil
 }
 
-// releaseMessages makes reserved messages ready again in the background, without using an attempt.
+// unstartedRelease returns the release of a message that the program has not seen, which returns its token to the
+// queue's rate.
+func (d *delivery) unstartedRelease() wire.QueueSettlement {
+	one := d.settlement(wire.QueueOutcomeRelease, "")
+	one.Unstarted, one.HasUnstarted = true, true
+	return one
+}
+
+// releaseMessages makes messages that the program has not seen ready again in the background, without using an attempt.
 func (s *session) releaseMessages(deliveries []*delivery) {
+	s.postReleases(deliveries, (*delivery).unstartedRelease)
+}
+
+// postReleases sends a release for each message in the background, or leaves them to a later session.
+func (s *session) postReleases(deliveries []*delivery, release func(*delivery) wire.QueueSettlement) {
 	if s.hasEnded() {
 		releaseLater(s.engine, deliveries)
 		return
 	}
 	var outcomes []*outcome
 	for _, d := range deliveries {
-		outcomes = append(outcomes, &outcome{route: d.route, settlement: d.settlement(wire.QueueOutcomeRelease, "")})
+		outcomes = append(outcomes, &outcome{route: d.route, settlement: release(d)})
 	}
 	for _, b := range batchOutcomes(outcomes, s.valueMax()) {
 		s.insist(step{typ: wire.TypeQueueSettle, message: b.request(s)}, 0)

@@ -148,6 +148,9 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		q.Touch()
 	}
 	if q.gate != nil && wasHeld != to.Held() {
+		if wasHeld {
+			delete(q.gate.spent, j)
+		}
 		q.gate.update()
 	}
 	if q.roomWatch != nil {

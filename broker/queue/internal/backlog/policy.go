@@ -21,6 +21,7 @@ type gate struct {
 	throttle.Gate
 	queue  *Queue
 	policy rows.Policy
+	spent  map[*Job]clock.Instant // when the current reservations took their tokens
 }
 
 var noPolicy = &rows.Policy{}
@@ -83,6 +84,32 @@ func (q *Queue) Withhold(until clock.Instant) {
 		q.ownGate().Hold(until)
 		q.gate.update()
 		q.startReview() // which blocks the jobs of its chains
+	}
+}
+
+// spend takes the token for a job that is about to be reserved.
+func (g *gate) spend(j *Job, now clock.Instant) {
+	if !g.HasRate() {
+		return
+	}
+	if g.spent == nil {
+		g.spent = map[*Job]clock.Instant{}
+	}
+	g.spent[j] = now
+	g.Spend(now)
+}
+
+// RefundRate returns the rate's token of a reservation that no handler has started, at most once
+// . The step ends with announce.
+func (j *Job) RefundRate() {
+	g := j.Queue.gate
+	if g == nil {
+		return
+	}
+	if at, found := g.spent[j]; found {
+		delete(g.spent, j)
+		g.Refund(at, j.Queue.backlog.Env.Clock.Now())
+		g.update()
 	}
 }
 

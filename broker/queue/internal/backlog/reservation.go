@@ -104,7 +104,7 @@ func (j *Job) SetProgress(text string) { j.Queue.backlog.progress[j] = text }
 func (b *Backlog) Reserve(j *Job, holder, token uint64, terms outcome.Terms, now clock.Instant, length time.Duration) {
 	j.holder, j.token, j.terms, j.At = holder, token, terms, now.Add(length)
 	if g := j.Queue.gate; g != nil {
-		g.Spend(now) // the move updates the gate
+		g.spend(j, now) // the move updates the gate
 	}
 	j.Queue.Lane(j.Payload()).Passes = 0
 	b.Move(j, Reserved)

@@ -1,6 +1,8 @@
 package throttle
 
 import (
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -68,5 +70,75 @@ func TestWhatClosesAGate(t *testing.T) {
 		if g.Open() != c.open || g.State() != c.state {
 			t.Errorf("%+v: open is %t, and the state %v", c, g.Open(), g.State())
 		}
+	}
+}
+
+// checkPeriods fails if a period has more of the deliveries than the rate.
+func checkPeriods(t *testing.T, p wire.QueuePolicy, deliveries []clock.Instant) {
+	t.Helper()
+	for i, last := range deliveries[min(int(p.Rate), len(deliveries)):] {
+		if span := last.Sub(deliveries[i]); span < time.Duration(p.RatePeriod)*time.Millisecond {
+			t.Fatalf("%+v: one delivery too many within %v, at %v", p, span, last.Sub(start))
+		}
+	}
+}
+
+var strictRates = []wire.QueuePolicy{
+	{Rate: 1, RatePeriod: 1000}, {Rate: 19, RatePeriod: 1000}, {Rate: 100, RatePeriod: 1000},
+	{Rate: 5000, RatePeriod: 1000}, {Rate: 40, RatePeriod: 60_000}, {Rate: 700, RatePeriod: 3000},
+}
+
+func TestNoPeriodExceedsARateWithoutABurst(t *testing.T) {
+	for _, p := range strictRates {
+		random, period := rand.New(rand.NewPCG(1, uint64(p.Rate))), time.Duration(p.RatePeriod)*time.Millisecond
+		var g Gate
+		var deliveries []clock.Instant
+		g.Configure(&p, start)
+		for now := start; now < start.Add(100*period); now = now.Add(time.Duration(random.Int64N(int64(period / 50)))) {
+			switch random.IntN(200) {
+			case 0: // an idle time
+				now = now.Add(time.Duration(random.Int64N(int64(2 * period))))
+			case 1: // a restart
+				g = Gate{}
+				g.Configure(&p, now)
+				g.EmptyBucket(now)
+			case 2:
+				g.Configure(&p, now)
+			}
+			deliveries = append(deliveries, slices.Repeat([]clock.Instant{now}, drain(&g, now))...)
+			if len(g.recent.steps) > windowSteps+2 {
+				t.Fatalf("%+v: the window has %d steps", p, len(g.recent.steps))
+			}
+		}
+		checkPeriods(t, p, deliveries)
+	}
+}
+
+func TestBacklogGetsNearlyTheFullRate(t *testing.T) {
+	const periods = 100
+	for _, p := range strictRates {
+		var g Gate
+		random, delivered := rand.New(rand.NewPCG(2, uint64(p.Rate))), 0
+		g.Configure(&p, start)
+		for now := start; now < start.Add(periods*time.Duration(p.RatePeriod)*time.Millisecond); {
+			delivered += drain(&g, now)
+			now = g.Update(0, now).Add(time.Duration(random.Int64N(int64(10 * time.Millisecond)))) // a late timer
+		}
+		if full := periods * int(p.Rate); delivered < full*97/100 {
+			t.Errorf("%+v: %d deliveries of %d", p, delivered, full)
+		}
+	}
+}
+
+func TestRefundOfAnEarlierPeriodMakesNoRoomInThisOne(t *testing.T) {
+	var g Gate
+	g.Configure(&wire.QueuePolicy{Rate: 1}, start)
+	later := start.Add(time.Second)
+	got := []int{drain(&g, start), drain(&g, later)}
+	g.Refund(start, later)
+	got = append(got, drain(&g, later))
+	g.Refund(later, later)
+	if got = append(got, drain(&g, later)); !slices.Equal(got, []int{1, 1, 0, 1}) {
+		t.Errorf("deliveries: %v", got)
 	}
 }

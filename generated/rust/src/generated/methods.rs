@@ -1933,8 +1933,8 @@ impl QueueConfigureOptions {
         self
     }
 
-    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is
-    /// 1000000 (queue_rate_max). The default is unset.
+    /// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than
+    /// the rate. The maximum is 1000000 (queue_rate_max). The default is unset.
     #[must_use]
     pub fn burst(mut self, burst: u32) -> Self {
         self.burst = Some(burst);

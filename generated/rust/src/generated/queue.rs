@@ -407,6 +407,8 @@ pub struct QueueSettlement {
     pub reason: Option<String>,
     /// For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes.
     pub result: Option<Vec<u8>>,
+    /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
+    pub unstarted: Option<bool>,
     pub _extensible: (),
 }
 
@@ -430,6 +432,9 @@ impl Record for QueueSettlement {
         if let Some(v) = QueueSettlementJobControl::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueSettlementJobEndings::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -439,7 +444,7 @@ impl Record for QueueSettlement {
         let outcome = r.known()?;
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, _extensible: () })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, _extensible: () })
     }
 }
 
@@ -859,6 +864,32 @@ impl Record for QueueSettlementJobControl {
         let index = r.u32()?;
         let result = if r.flag()? { Some(r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?) } else { None };
         Ok(Self { index, result, _extensible: () })
+    }
+}
+
+/// The fields of one settlement that need job_endings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueSettlementJobEndings {
+    /// The item, from 0.
+    pub index: u32,
+    /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
+    pub unstarted: Option<bool>,
+    pub _extensible: (),
+}
+
+impl Record for QueueSettlementJobEndings {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.unstarted.is_some());
+        if let Some(v) = &self.unstarted {
+            w.flag(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let unstarted = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, unstarted, _extensible: () })
     }
 }
 
@@ -1662,7 +1693,7 @@ impl Record for QueueKeepReply {
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1678,19 +1709,26 @@ pub struct QueueSettleRequest {
 impl Record for QueueSettleRequest {
     fn write(&self, w: &mut Writer) {
         let carrier_settlements_job_control = QueueSettlementJobControl::carrier(&self.settlements);
+        let carrier_settlements_job_endings = QueueSettlementJobEndings::carrier(&self.settlements);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.list_field("settlements", "queue_batch_max", "record_value_max").list(Ends::Count(32), &self.settlements, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
-        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() {
+        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() {
             w.flag(self.unconfirmed.is_some());
         }
         if let Some(v) = &self.unconfirmed {
             w.field("unconfirmed", "queue_batch_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| w.field("unconfirmed", "").u64(*v));
         }
-        if carrier_settlements_job_control.is_some() {
+        if carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() {
             w.flag(carrier_settlements_job_control.is_some());
         }
         if let Some(v) = &carrier_settlements_job_control {
             w.list_field("settlements_job_control", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_settlements_job_endings.is_some() {
+            w.flag(carrier_settlements_job_endings.is_some());
+        }
+        if let Some(v) = &carrier_settlements_job_endings {
+            w.list_field("settlements_job_endings", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -1701,12 +1739,15 @@ impl Record for QueueSettleRequest {
         if r.more() && r.flag()? {
             r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobControl::read(r)))?;
         }
+        if r.more() && r.flag()? {
+            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobEndings::read(r)))?;
+        }
         Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleReply {
     /// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
@@ -1966,8 +2007,8 @@ pub struct QueueConfigureRequest {
     pub rate: Option<u32>,
     /// The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max.
     pub rate_period: Option<u64>,
-    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most
-    /// queue_rate_max.
+    /// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than
+    /// the rate; at most queue_rate_max.
     pub burst: Option<u32>,
     /// The most jobs of one group that run at once, or 0 for one. Only one keeps their order.
     pub group_concurrency: Option<u32>,
@@ -2525,6 +2566,33 @@ impl Later for QueueSettlementJobControl {
     }
 }
 
+impl Later for QueueSettlementJobEndings {
+    type Item = QueueSettlement;
+
+    fn of(index: u32, item: &QueueSettlement) -> Option<Self> {
+        match item {
+            v => (v.unstarted.is_some()).then(|| Self {
+                index,
+                unstarted: v.unstarted.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueSettlement) -> bool {
+        match item {
+            v => {
+                v.unstarted = self.unstarted;
+                true
+            }
+        }
+    }
+}
+
 impl crate::transfer::bodies::File for QueueFile {
     fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
         Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
@@ -2817,6 +2885,7 @@ impl Request for QueueSettleRequest {
     fn needs(&self) -> u64 {
         super::session::capability::JOBS
             | (if self.settlements.iter().any(|v| v.result.is_some()) { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.settlements.iter().any(|v| v.unstarted.is_some()) { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0x110cd800cd16ccf8n;
+export const specFingerprint = 0x2901304407afec98n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

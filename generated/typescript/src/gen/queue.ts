@@ -333,6 +333,8 @@ export interface QueueSettlement {
   readonly reason?: string | undefined;
   /** For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes. */
   readonly result?: Uint8Array | undefined;
+  /** For release. No handler has started the job, so its delivery does not count for the queue's rate. */
+  readonly unstarted?: boolean | undefined;
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
@@ -355,7 +357,7 @@ export function readQueueSettlement(r: Reader): QueueSettlement {
   const $outcome = r.known(r.u8(), QueueOutcome);
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined };
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined };
 }
 
 /** A message as it was at one moment. */
@@ -742,6 +744,27 @@ export function readQueueSettlementJobControl(r: Reader): QueueSettlementJobCont
   const $index = r.u32();
   const $result = r.bool() ? r.bytes(queueResultBytesMax) : undefined;
   return { index: $index, result: $result };
+}
+
+/** The fields of one settlement that need job_endings. */
+export interface QueueSettlementJobEndings {
+  /** The item, from 0. */
+  readonly index: number;
+  /** For release. No handler has started the job, so its delivery does not count for the queue's rate. */
+  readonly unstarted?: boolean | undefined;
+}
+
+export function writeQueueSettlementJobEndings(w: Writer, v: QueueSettlementJobEndings): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.unstarted)) {
+    w.bool(v.unstarted);
+  }
+}
+
+export function readQueueSettlementJobEndings(r: Reader): QueueSettlementJobEndings {
+  const $index = r.u32();
+  const $unstarted = r.bool() ? r.bool() : undefined;
+  return { index: $index, unstarted: $unstarted };
 }
 
 /**
@@ -1551,7 +1574,7 @@ function readQueueKeepReply(r: Reader): QueueKeepReply {
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48.
+ * Rules: Q-17, Q-47, Q-48, Q-62.
  */
 export interface QueueSettleRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -1569,22 +1592,32 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
   const $settlementsJobControl = carry(v.settlements, (item) => ({
     result: item.result,
   }));
+  const $settlementsJobEndings = carry(v.settlements, (item) => ({
+    unstarted: item.unstarted,
+  }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('settlements', 'queue_batch_max', 'record_value_max');
   w.u32(v.settlements.length);
   w.list(v.settlements, queueBatchMax, recordValueMax, writeQueueSettlement);
-  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined) {
+  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined || $settlementsJobEndings !== undefined) {
     if (w.flag(v.unconfirmed)) {
       w.field('unconfirmed', 'queue_batch_max');
       w.u32(v.unconfirmed.length);
       w.list(v.unconfirmed, queueBatchMax, recordValueMax, (w, v) => w.field('unconfirmed').u64(v));
     }
   }
-  if ($settlementsJobControl !== undefined) {
+  if ($settlementsJobControl !== undefined || $settlementsJobEndings !== undefined) {
     if (w.flag($settlementsJobControl)) {
       w.field('settlements_job_control', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobControl.length);
       w.list($settlementsJobControl, queueBatchMax, recordValueMax, writeQueueSettlementJobControl);
+    }
+  }
+  if ($settlementsJobEndings !== undefined) {
+    if (w.flag($settlementsJobEndings)) {
+      w.field('settlements_job_endings', 'queue_batch_max', 'record_value_max');
+      w.u32($settlementsJobEndings.length);
+      w.list($settlementsJobEndings, queueBatchMax, recordValueMax, writeQueueSettlementJobEndings);
     }
   }
 }
@@ -1597,12 +1630,16 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   merge(r, $settlements, $settlementsJobControl, (item, later) => {
     return { ...item, result: later.result };
   });
+  const $settlementsJobEndings = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, recordValueMax, readQueueSettlementJobEndings) : undefined;
+  merge(r, $settlements, $settlementsJobEndings, (item, later) => {
+    return { ...item, unstarted: later.unstarted };
+  });
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48.
+ * Rules: Q-17, Q-47, Q-48, Q-62.
  */
 export interface QueueSettleReply {
   /**
@@ -1850,7 +1887,8 @@ export interface QueueConfigureRequest {
   /** The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max. */
   readonly ratePeriod?: bigint | undefined;
   /**
-   * The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most queue_rate_max.
+   * The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the
+   * rate; at most queue_rate_max.
    */
   readonly burst?: number | undefined;
   /** The most jobs of one group that run at once, or 0 for one. Only one keeps their order. */
@@ -2433,7 +2471,7 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-17, Q-47, Q-48.
+ * Rules: Q-17, Q-47, Q-48, Q-62.
  */
 export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   name: 'queue.settle',
@@ -2443,7 +2481,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined) ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };

@@ -742,8 +742,8 @@ export interface QueueConfigureOptions extends CallOptions {
    */
   readonly ratePeriodMs?: number | undefined;
   /**
-   * The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is 1000000
-   * (queue_rate_max). The default is unset.
+   * The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the
+   * rate. The maximum is 1000000 (queue_rate_max). The default is unset.
    */
   readonly burst?: number | undefined;
   /** The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The default is unset. */

@@ -1219,8 +1219,8 @@ public sealed record QueueConfigureOptions
     public TimeSpan? RatePeriod { get; init; }
 
     /// <summary>
-    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is
-    /// 1000000 (queue_rate_max). The default is unset.
+    /// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than
+    /// the rate. The maximum is 1000000 (queue_rate_max). The default is unset.
     /// </summary>
     public uint? Burst { get; init; }
 

@@ -404,6 +404,11 @@ internal sealed record QueueSettlement
 
     /// <summary>For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
     public byte[]? Result { get; init; }
+
+    /// <summary>
+    /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
+    /// </summary>
+    public bool? Unstarted { get; init; }
 }
 
 internal static partial class Codecs
@@ -960,6 +965,38 @@ internal static partial class Codecs
         uint _index = r.U32();
         byte[]? _result = r.Flag() ? r.Blob(Bounds.QueueResultBytesMax) : null;
         return new() { Index = _index, Result = _result };
+    }
+}
+
+/// <summary>The fields of one settlement that need job_endings.</summary>
+internal sealed record QueueSettlementJobEndings
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
+    /// </summary>
+    public bool? Unstarted { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueSettlementJobEndings(Writer w, QueueSettlementJobEndings v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Unstarted is not null);
+        if (v.Unstarted is { } _unstarted)
+        {
+            w.Flag(_unstarted);
+        }
+    }
+
+    public static QueueSettlementJobEndings ReadQueueSettlementJobEndings(Reader r)
+    {
+        uint _index = r.U32();
+        bool? _unstarted = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, Unstarted = _unstarted };
     }
 }
 
@@ -1985,7 +2022,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleRequest
 {
@@ -2012,23 +2049,36 @@ internal static partial class Codecs
                 new QueueSettlementJobControl { Index = index, Result = one.Result },
             _ => null,
         });
+        var _settlementsJobEndings_split = Writer.Split(v.Settlements, (item, index) => item switch
+        {
+            QueueSettlement one when one.Unstarted is not null =>
+                new QueueSettlementJobEndings { Index = index, Unstarted = one.Unstarted },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("settlements", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Settlements.Count);
         w.List(v.Settlements, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlement);
-        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null) w.Flag(v.Unconfirmed is not null);
+        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null || _settlementsJobEndings_split is not null) w.Flag(v.Unconfirmed is not null);
         if (v.Unconfirmed is { } _unconfirmed)
         {
             w.Field("unconfirmed", "queue_batch_max");
             w.U32((uint)_unconfirmed.Count);
             w.List(_unconfirmed, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("unconfirmed", "").U64(v));
         }
-        if (_settlementsJobControl_split is not null) w.Flag(_settlementsJobControl_split is not null);
+        if (_settlementsJobControl_split is not null || _settlementsJobEndings_split is not null) w.Flag(_settlementsJobControl_split is not null);
         if (_settlementsJobControl_split is { } _settlementsJobControl)
         {
             w.Field("settlements_job_control", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobControl.Count);
             w.List(_settlementsJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobControl);
+        }
+        if (_settlementsJobEndings_split is not null) w.Flag(_settlementsJobEndings_split is not null);
+        if (_settlementsJobEndings_split is { } _settlementsJobEndings)
+        {
+            w.Field("settlements_job_endings", "queue_batch_max", "record_value_max");
+            w.U32((uint)_settlementsJobEndings.Count);
+            w.List(_settlementsJobEndings, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobEndings);
         }
     }
 
@@ -2049,13 +2099,25 @@ internal static partial class Codecs
                     _ => null,
                 });
         }
+        if (r.More && r.Flag())
+        {
+            _settlements = r.Merge(
+                _settlements,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobEndings),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueSettlement one => one with { Unstarted = later.Unstarted },
+                    _ => null,
+                });
+        }
         return new() { Route = _route, Settlements = _settlements, Unconfirmed = _unconfirmed };
     }
 }
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleReply
 {
@@ -2385,8 +2447,8 @@ internal sealed record QueueConfigureRequest
     public ulong? RatePeriod { get; init; }
 
     /// <summary>
-    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most
-    /// queue_rate_max.
+    /// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than
+    /// the rate; at most queue_rate_max.
     /// </summary>
     public uint? Burst { get; init; }
 
@@ -3119,7 +3181,7 @@ internal static partial class Operations
     /// <summary>
     /// End reservations in one queue, each with its outcome. It is safe to resend.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueSettleRequest, QueueSettleReply> QueueSettle = new()
     {
@@ -3130,7 +3192,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0),
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };

@@ -355,6 +355,8 @@ class QueueSettlement:
     """For retry and reject; at most queue_reason_bytes_max bytes."""
     result: bytes | None = None
     """For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes."""
+    unstarted: bool | None = None
+    """For release. No handler has started the job, so its delivery does not count for the queue's rate."""
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -828,6 +830,29 @@ def read_queue_settlement_job_control(r: Reader) -> QueueSettlementJobControl:
     _index = r.u32()
     _result = r.blob(QUEUE_RESULT_BYTES_MAX) if r.flag() else None
     return QueueSettlementJobControl(index=_index, result=_result)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueSettlementJobEndings:
+    """The fields of one settlement that need job_endings."""
+
+    index: int
+    """The item, from 0."""
+    unstarted: bool | None = None
+    """For release. No handler has started the job, so its delivery does not count for the queue's rate."""
+
+
+def write_queue_settlement_job_endings(w: Writer, v: QueueSettlementJobEndings) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.unstarted is not None)
+    if v.unstarted is not None:
+        w.flag(v.unstarted)
+
+
+def read_queue_settlement_job_endings(r: Reader) -> QueueSettlementJobEndings:
+    _index = r.u32()
+    _unstarted = r.flag() if r.flag() else None
+    return QueueSettlementJobEndings(index=_index, unstarted=_unstarted)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1662,7 +1687,7 @@ def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueSettleRequest:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-17, Q-47, Q-48.
+    Rules: Q-17, Q-47, Q-48, Q-62.
     """
 
     route: str
@@ -1681,6 +1706,11 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         if item.result is not None:
             _settlements_job_control.append(QueueSettlementJobControl(index=index, result=item.result))
     _settlements_job_control = _settlements_job_control or None
+    _settlements_job_endings: list[QueueSettlementJobEndings] | None = []
+    for index, item in enumerate(v.settlements):
+        if item.unstarted is not None:
+            _settlements_job_endings.append(QueueSettlementJobEndings(index=index, unstarted=item.unstarted))
+    _settlements_job_endings = _settlements_job_endings or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
     w.u32(len(v.settlements))
@@ -1690,13 +1720,20 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         w.field("unconfirmed", "queue_batch_max")
         w.u32(len(v.unconfirmed))
         w.items(v.unconfirmed, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("unconfirmed", "").u64(v))
-    elif _settlements_job_control is not None:
+    elif _settlements_job_control is not None or _settlements_job_endings is not None:
         w.flag(False)
     if _settlements_job_control is not None:
         w.flag(True)
         w.field("settlements_job_control", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_control))
         w.items(_settlements_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_control)
+    elif _settlements_job_endings is not None:
+        w.flag(False)
+    if _settlements_job_endings is not None:
+        w.flag(True)
+        w.field("settlements_job_endings", "queue_batch_max", "record_value_max")
+        w.u32(len(_settlements_job_endings))
+        w.items(_settlements_job_endings, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_endings)
 
 
 def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
@@ -1706,13 +1743,16 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
     if r.more and r.flag():
         for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_control)):
             item.result = later.result
+    if r.more and r.flag():
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_endings)):
+            item.unstarted = later.unstarted
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueSettleReply:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-17, Q-47, Q-48.
+    Rules: Q-17, Q-47, Q-48, Q-62.
     """
 
     stale: tuple[int, ...]
@@ -1960,8 +2000,8 @@ class QueueConfigureRequest:
     rate_period: int | None = None
     """The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max."""
     burst: int | None = None
-    """The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most
-    queue_rate_max.
+    """The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than
+    the rate; at most queue_rate_max.
     """
     group_concurrency: int | None = None
     """The most jobs of one group that run at once, or 0 for one. Only one keeps their order."""
@@ -2574,13 +2614,13 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0),
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )
 """End reservations in one queue, each with its outcome. It is safe to resend.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-Rules: Q-17, Q-47, Q-48.
+Rules: Q-17, Q-47, Q-48, Q-62.
 """
 
 QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(

@@ -245,8 +245,8 @@ class BlockingQueueMethods(Domain):
         (queue_rate_max). The default is unset.
         rate_period: The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never
         rounded. The maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
-        burst: The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum
-        is 1000000 (queue_rate_max). The default is unset.
+        burst: The most deliveries at once after an idle time, on top of the rate. With 0, no period has more
+        deliveries than the rate. The maximum is 1000000 (queue_rate_max). The default is unset.
         group_concurrency: The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The
         default is unset.
         max_attempts: After this many failed attempts a job without a limit of its own becomes a dead letter, or 0

@@ -265,7 +265,9 @@ class Job:
             self._report(error)
         elif self._started and not self._chose:
             self._report_interruption()
-        if message.outcome is None:
+        if message.outcome is None and reason is None and not self._started:
+            self._deliver(message.unstarted_release())
+        elif message.outcome is None:
             self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else QueueOutcome.RETRY, reason))
 
     def report_failure(self, error: BaseException) -> None:
@@ -283,7 +285,7 @@ class Job:
         if error is not None:
             self.report_failure(error)
         failed = error is not None or self._stall is not None
-        self._deliver(message.unfetched_settlement(error) if failed else message.settlement(QueueOutcome.RELEASE))
+        self._deliver(message.unfetched_settlement(error) if failed else message.unstarted_release())
 
     @property
     def _retry_reason(self) -> str | None:

@@ -120,8 +120,8 @@ async def extend_forever(clock: Clock, messages: Iterable[Reserved], began: Seco
 
 
 def release(messages: Iterable[Reserved]) -> None:
-    """Makes messages of one session ready again without using an attempt, and does not wait."""
-    post([Outcome(one, one.settlement(wire.QueueOutcome.RELEASE)) for one in messages])
+    """Makes unseen messages of one session ready again without using an attempt, and does not wait."""
+    post([Outcome(one, one.unstarted_release()) for one in messages])
 
 
 def post(outcomes: list[Outcome]) -> None:

@@ -27,7 +27,7 @@ from .._gen.bounds import (
     SDK_QUEUE_UNSETTLED_MAX,
 )
 from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
-from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueOutcome, QueueTakeRequest
+from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueTakeRequest
 from .job import Job
 from .message import QueueMessage, Reserved
 from .outcomes import Outcome, Outcomes
@@ -235,7 +235,7 @@ class Consumer:
     def _release_buffer(self) -> None:
         while self._buffer:
             _, message = self._buffer.popleft()
-            self.outcomes.add(Outcome(message, message.settlement(QueueOutcome.RELEASE)))
+            self.outcomes.add(Outcome(message, message.unstarted_release()))
             self._wake.set()
 
     def _tick(self) -> None:

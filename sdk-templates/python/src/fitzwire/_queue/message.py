@@ -84,6 +84,12 @@ class Reserved:
             result=self.result if outcome is QueueOutcome.COMPLETE else None,
         )
 
+    def unstarted_release(self) -> QueueSettlement:
+        """Records a release before the program has seen the message, which returns its token to the rate (Q-62)."""
+        settlement = self.settlement(QueueOutcome.RELEASE)
+        settlement.unstarted = True
+        return settlement
+
     async def fetch_body(self) -> None:
         """Fetches its large body, if it has one. The program must not see the message before that."""
         if self.payloads.body is not None:

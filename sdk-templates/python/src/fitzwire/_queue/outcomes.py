@@ -20,7 +20,7 @@ from .._gen.queue import QUEUE_SETTLE, QueueSettlement, QueueSettleRequest
 from .._gen.session import Capability
 from .message import Reserved, reservation_ended
 from .reporter import Reporter
-from .settle_size import RESULT_BYTES, SETTLEMENT_BYTES, TOKEN_BYTES, settle_room
+from .settle_size import RESULT_BYTES, SETTLEMENT_BYTES, TOKEN_BYTES, UNSTARTED_BYTES, settle_room
 
 GATHER: Final = 0.002
 """For how long, in seconds, the outcomes of prefetched jobs that follow each other without a pause are collected."""
@@ -56,6 +56,10 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
             size = SETTLEMENT_BYTES + (len(reason.encode()) if reason else 0) + TOKEN_BYTES * outcome.unconfirmed
             if result is not None:
                 size += RESULT_BYTES + len(result)
+            if not session.capabilities & Capability.JOB_ENDINGS:
+                outcome.settlement.unstarted = None
+            elif outcome.settlement.unstarted:
+                size += UNSTARTED_BYTES
             if size > left or len(parts[-1]) == QUEUE_BATCH_MAX:
                 parts.append([])
                 left = room

@@ -16,6 +16,9 @@ TOKEN_BYTES: Final = 8
 RESULT_BYTES: Final = 9
 """What a result adds to a SETTLE besides its bytes: its index, flag and length."""
 
+UNSTARTED_BYTES: Final = 8
+"""What the mark of an unstarted release adds to a SETTLE beyond the delay, which a release lacks."""
+
 REQUEST_BYTES: Final = 37
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
 
