@@ -1254,6 +1254,18 @@ bounds:
     {default: 1048576, unit: "bytes of jobs", scope: "one write of a consumer; a family has about four in flight", chosen_by: local, reaction: none,
      beyond: "continue with the next write",
      because: "Consumers must leave storage_pending_bytes_max to requests."}
+  stream_consumer_wait_secs_max:
+    {default: 300, unit: "s", scope: "621", chosen_by: peer, reaction: clamp,
+     beyond: "treated as 300",
+     because: "the client asks again"}
+  stream_consumer_receipt_bytes_max:
+    {default: 64, unit: "bytes", scope: "621", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
+     beyond: "2010",
+     because: "The broker issues no longer receipt."}
+  stream_consumer_watches_per_session_max:
+    {default: 10000, unit: "parked WATCH_CONSUMER requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014",
+     because: "only that request needs to fail"}
   stream_retention_age_secs_max:
     {default: 3153600000, unit: "s", scope: "620", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",

@@ -666,7 +666,9 @@ clauses:
   S-92: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestEachRecordMakesOneJobAcrossPowerCuts}, {test: broker/consumer TestOnlySyncedRecordsMakeJobs}, {test: broker/consumer TestOrderOfEachStream}]}
   S-93: {proof: [{scenario: stream/STREAM-CONSUMERS}, {scenario: stream/STREAM-CONSUMER-START}, {test: broker/consumer TestHeadersOfAJob}, {test: broker/consumer TestLargestRecordsBecomeJobs}, {test: broker/consumer TestJobSharesTheFilesOfItsRecord}]}
   S-94: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestWindowCountsUnfinishedJobs}, {test: broker/consumer TestWindowCountsBytes}, {test: broker/consumer TestFullQueueStopsAConsumer}, {test: broker/consumer TestFullDiskStopsAConsumer}, {test: broker/consumer TestCorruptRecordStopsAConsumer}, {test: broker/consumer TestRemovedRecordsAreCounted}, {test: broker/consumer TestRemovedRecordsOfOtherRoutesAreNoCertainLoss}]}
+  S-96: {proof: [{scenario: stream/STREAM-CONSUMER-WATCH}, {test: broker/consumer TestWatchEndsWhenTheDeletionIsDurable}, {test: broker/consumer TestWatchCreatesTheConsumerInOtherData}]}
   S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: client/CONTROL-OLD-BROKER}]}
+  S-97: {proof: [{scenario: stream/STREAM-SDK-CONSUME-WATCH}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker/internal/e2e TestStreamPermissions}]}

@@ -9,6 +9,7 @@
 //
 //	definition.go  what a consumer reads, and its rows
 //	requests.go    create, update, seek, delete and info
+//	watch.go       the requests that wait for a consumer to disappear
 //	family.go      the consumers of a family, and whose turn it is
 //	feeding.go     one turn
 //	job.go         the job of a record
@@ -53,11 +54,11 @@ func New(env domain.Env, m *metrics.Stream, streams *stream.Domain, queues *queu
 }
 
 // Handler returns the handler of all stream requests, with those for consumers.
-func (d *Domain) Handler() dispatch.StreamHandler {
-	return struct {
-		*stream.Domain
-		requests
-	}{d.streams, requests{d}}
+func (d *Domain) Handler() dispatch.StreamHandler { return handler{d.streams, requests{d}} }
+
+type handler struct {
+	*stream.Domain
+	requests
 }
 
 // EndRegistrations is part of domain.Domain. It leaves a session's lost pushes to the stream domain,

@@ -63,6 +63,7 @@ type family struct {
 	consumers *domain.Table[*consumer] // by the path of the queue
 	bytes     int64                    // of their definitions
 	changing  int                      // requests whose rows are not durable yet
+	watches   map[uint64][]*watch      // by session
 
 	woken        atomic.Pointer[consumer] // the first of a list
 	ready        domain.Queue[*consumer]  // in the order of their turns
@@ -156,7 +157,7 @@ func (f *family) Due() clock.Instant {
 	switch {
 	case f.woken.Load() != nil || f.mayRead():
 		return 0
-	case f.consumers.Len() > 0:
+	case f.consumers.Len() > 0 || len(f.watches) > 0:
 		return min(f.Base.Due(), f.roundAt)
 	}
 	return f.Base.Due()
@@ -196,6 +197,7 @@ func (f *family) continueRound(now clock.Instant) {
 	})
 	if f.roundFrom = next; !more {
 		f.roundFrom, f.roundAt = "", now.Add(roundEvery)
+		f.expireWatches(now)
 	}
 }
 
@@ -214,5 +216,5 @@ func (f *family) logRemoved(c *consumer) {
 	c.unlogged, c.logAt = 0, f.Clock.Now().Add(time.Minute)
 }
 
-// Drop is part of domain.DurableFamily. A session has nothing here.
-func (f *family) Drop(uint64) {}
+// Drop is part of domain.DurableFamily.
+func (f *family) Drop(session uint64) { delete(f.watches, session) }

@@ -65,7 +65,19 @@ func (d *Domain) authorizedDefinition(
 func (h requests) CreateConsumer(
 	s peer.Session, call peer.Call, _ pattern.Selector, view wire.StreamCreateConsumerRequestView,
 ) {
-	d, req := h.d, view.Owned()
+	h.d.declare(s, call, view.Owned(), declaration{reply: domain.Success, mayNotCreate: wire.CodeStreamUnauthorized})
+}
+
+// declaration is what tells CREATE_CONSUMER and WATCH_CONSUMER apart.
+type declaration struct {
+	reply        []byte
+	mayNotCreate wire.Code // for a session without Send, if the consumer is missing
+	// instead, unless it is nil, answers a valid request under the lock, and nothing is created.
+	instead func(*family, *definition)
+}
+
+// declare checks a definition, and stores its consumer unless that exists.
+func (d *Domain) declare(s peer.Session, call peer.Call, req wire.StreamCreateConsumerRequest, how declaration) {
 	def := d.authorizedDefinition(s, call, wire.StreamUpdateConsumerRequest{
 		Queue: req.Queue, Selector: req.Selector, Order: req.Order, HasOrder: req.HasOrder,
 		Types: req.Types, HasTypes: req.HasTypes, ExceptTypes: req.ExceptTypes, HasExceptTypes: req.HasExceptTypes,
@@ -81,22 +93,24 @@ func (h requests) CreateConsumer(
 	}
 	d.Execute(s, call, store.Reading, int(def.charge), func(f *family, _ clock.Instant) {
 		switch {
-		case f.answerExisting(s, call, def):
+		case how.instead != nil:
+			how.instead(f, def)
+		case f.answerExisting(s, call, def, how.reply):
 		case !s.AuthorizeRoute(wire.AccessSend, def.queue):
-			f.ReplyError(s, call, wire.CodeStreamUnauthorized,
+			f.ReplyError(s, call, how.mayNotCreate,
 				wire.TextPermissionDenied+": the consumer does not exist, and creating it needs send access to the queue")
 		case !d.streams.CanControl():
 			f.ReplyError(s, call, wire.CodeStreamBusy, stream.TextOldFormat)
 		case d.isFuture(req.Since):
 			f.ReplyError(s, call, wire.CodeStreamInvalidSetting, textFuture)
 		default:
-			f.Then(func() { f.create(s, call, def, req.Since, !atEnd) })
+			f.Then(func() { f.create(s, call, def, req.Since, !atEnd, how.reply) })
 		}
 	})
 }
 
 // answerExisting answers a CREATE_CONSUMER whose queue has a consumer, and reports whether it has.
-func (f *family) answerExisting(s peer.Session, call peer.Call, def *definition) bool {
+func (f *family) answerExisting(s peer.Session, call peer.Call, def *definition, reply []byte) bool {
 	c := f.find(def.queue)
 	if c == nil {
 		return false
@@ -105,25 +119,25 @@ func (f *family) answerExisting(s peer.Session, call peer.Call, def *definition)
 		f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerConflict,
 			"the queue has a consumer with another "+what+"; update or delete it, or use another queue")
 	} else {
-		f.reply(s, call, domain.Success)
+		f.reply(s, call, reply)
 	}
 	return true
 }
 
 // create finds where a new consumer starts, and stores it. It runs without the lock.
-func (f *family) create(s peer.Session, call peer.Call, def *definition, sinceMs uint64, hasSince bool) {
+func (f *family) create(s peer.Session, call peer.Call, def *definition, sinceMs uint64, hasSince bool, reply []byte) {
 	if reason := f.Store.Refusal(store.Adding); reason != "" {
 		f.ReplyError(s, call, wire.CodeStreamBusy, reason)
 		return
 	}
 	f.domain.streams.Position(s, call, def.selector, sinceMs, hasSince, func(call peer.Call, position uint64) {
 		f.Do(func() {
-			if f.answerExisting(s, call, def) || !f.admit(s, call, 1, def.charge) {
+			if f.answerExisting(s, call, def, reply) || !f.admit(s, call, 1, def.charge) {
 				return
 			}
 			c := f.add(def)
 			c.progress.Next = position
-			f.saveDefinition(s, call, c)
+			f.saveDefinition(s, call, c, reply)
 		})
 	})
 }
@@ -143,11 +157,11 @@ func (f *family) admit(s peer.Session, call peer.Call, consumers, bytes int64) b
 	return false
 }
 
-func (f *family) saveDefinition(s peer.Session, call peer.Call, c *consumer) {
+func (f *family) saveDefinition(s peer.Session, call peer.Call, c *consumer, reply []byte) {
 	var batch store.Batch
 	batch.Set(definitionKey(f.Number, c.queue.Path()), c.encode())
 	f.saveProgress(&batch, c)
-	f.change(s, call, batch, domain.Success)
+	f.change(s, call, batch, reply)
 }
 
 // UpdateConsumer replaces a definition and keeps the position (S-91). A full store takes it too,
@@ -169,7 +183,7 @@ func (h requests) UpdateConsumer(
 				"with a start time (since) so that it does not repeat every record")
 		case f.admit(s, call, 0, def.charge-c.charge):
 			f.redefine(c, def)
-			f.saveDefinition(s, call, c)
+			f.saveDefinition(s, call, c, domain.Success)
 		}
 	})
 }
@@ -247,7 +261,7 @@ func (h requests) DeleteConsumer(
 		var batch store.Batch
 		batch.Delete(definitionKey(f.Number, r.Path()))
 		batch.Delete(positionKey(f.Number, r.Path()))
-		f.change(s, call, batch, reply)
+		f.changeThen(s, call, batch, reply, func() { f.endWatchesOf(c) })
 	})
 }
 
@@ -281,11 +295,17 @@ func (f *family) info(c *consumer) wire.StreamConsumerInfoReply {
 
 // change submits the rows of a request, and replies once they are durable.
 func (f *family) change(s peer.Session, call peer.Call, batch store.Batch, reply []byte) {
+	f.changeThen(s, call, batch, reply, func() {})
+}
+
+// changeThen is change, and also calls durable then, under the lock.
+func (f *family) changeThen(s peer.Session, call peer.Call, batch store.Batch, reply []byte, durable func()) {
 	request := f.Hold(s, call)
 	f.changing++
 	f.Submit(batch, 0, func() {
 		f.changing--
 		request.Reply(reply)
+		durable()
 	})
 }
 

@@ -168,6 +168,7 @@ names.capabilities = {
   [31] = "call_headers",
   [32] = "job_starts",
   [33] = "job_endings",
+  [34] = "consumer_watch",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -2132,6 +2133,34 @@ layouts["stream.set_retention.reply"] = {
   {name = "max_bytes", kind = "number", size = 8, unit = "bytes",
     doc = "The size above which the oldest records are removed, or 0 for no limit."},
 }
+layouts["stream.watch_consumer.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+  {name = "selector", kind = "route",
+    doc = "The streams."},
+  {name = "order", kind = "number", size = 1, names = "stream.consumer_order", closed = true, presence = "flag",
+    doc = "Whether the jobs of each stream run one at a time, in order."},
+  {name = "types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Only records whose discriminator is one of these make a job."},
+  {name = "except_types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Records whose discriminator is one of these make no job."},
+  {name = "type_prefix", kind = "string", presence = "flag",
+    doc = "Only records whose discriminator starts with this make a job."},
+  {name = "window", kind = "number", size = 4, presence = "flag",
+    doc = "The consumer stops reading while its queue has this many unfinished jobs."},
+  {name = "start", kind = "number", size = 1, names = "stream.consumer_start", closed = true, presence = "flag",
+    doc = "Whether to begin with the oldest record that is kept, or after the latest one."},
+  {name = "since", kind = "number", size = 8, presence = "flag",
+    doc = "Begin with the first record that was stored at or after this time, instead of start."},
+  {name = "wait", kind = "number", size = 8, unit = "s",
+    doc = "How long to wait."},
+  {name = "receipt", kind = "bytes", presence = "flag",
+    doc = "What the previous call returned. Without it, the call returns at once."},
+}
+layouts["stream.watch_consumer.reply"] = {
+  {name = "receipt", kind = "bytes",
+    doc = "Names the data in which the consumer exists."},
+}
 layouts["stream.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
@@ -2760,6 +2789,8 @@ messages.to_broker[619] = {name = "stream.consumer_info", form = "request", layo
 messages.to_client[619] = {name = "stream.consumer_info", form = "reply", status = true, layouts = {"stream.consumer_info.reply"}}
 messages.to_broker[620] = {name = "stream.set_retention", form = "request", layouts = {"stream.set_retention.request"}}
 messages.to_client[620] = {name = "stream.set_retention", form = "reply", status = true, layouts = {"stream.set_retention.reply"}}
+messages.to_broker[621] = {name = "stream.watch_consumer", form = "request", layouts = {"stream.watch_consumer.request"}}
+messages.to_client[621] = {name = "stream.watch_consumer", form = "reply", status = true, layouts = {"stream.watch_consumer.reply"}}
 messages.to_client[609] = {name = "stream.notify", form = "push", layouts = {"stream.notify"}}
 messages.to_broker[700] = {name = "schedule.create", form = "request", layouts = {"schedule.create.request"}}
 messages.to_client[700] = {name = "schedule.create", form = "reply", status = true, layouts = {"schedule.create.reply"}}

@@ -603,6 +603,31 @@ operations:
     envelope: coded
     clauses: [S-82]
 
+  watch_consumer:
+    message: 621
+    doc: "Wait until a consumer is deleted, and create it again if the broker has other data."
+    needs: consumer_watch
+    access: {level: read, on: selector, as: contained}
+    method:
+      returns: receipt
+      doc: >-
+        Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found once
+        the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates the consumer
+        again and returns at once. Consuming a stream does this automatically. It needs the same access as creating the consumer.
+    request:
+      - {include: consumer_definition}
+      - {include: consumer_start}
+      - {name: wait, type: u64, unit: s, max: stream_consumer_wait_secs_max, above: clamp, doc: How long to wait.}
+      - {name: receipt, type: bytes, bound: stream_consumer_receipt_bytes_max, presence: flag, doc: "What the previous call returned. Without it, the call returns at once."}
+    reply:
+      - {name: receipt, type: bytes, bound: stream_consumer_receipt_bytes_max, doc: Names the data in which the consumer exists.}
+    idempotent: {by: [queue]}
+    parks: true
+    waits_for_data: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_NOT_FOUND, STREAM_CONSUMER_CONFLICT, STREAM_INVALID_SETTING, STREAM_FILTER_INVALID_PAYLOAD, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-96]
+
 messages:
   notify:
     message: 609

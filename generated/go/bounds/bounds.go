@@ -744,6 +744,13 @@ const (
 	// StreamConsumerJobsBytesMax: bytes of jobs, per one write of a consumer; a family has about four in flight. Beyond it:
 	// continue with the next write.
 	StreamConsumerJobsBytesMax = 1048576
+	// StreamConsumerWaitSecsMax: s, per 621. Beyond it: treated as 300.
+	StreamConsumerWaitSecsMax = 300
+	// StreamConsumerReceiptBytesMax: bytes, per 621. Beyond it: 2010.
+	StreamConsumerReceiptBytesMax = 64
+	// StreamConsumerWatchesPerSessionMax: parked WATCH_CONSUMER requests, per session. An operator may change it. Beyond
+	// it: 2014.
+	StreamConsumerWatchesPerSessionMax = 10000
 	// StreamRetentionAgeSecsMax: s, per 620. Beyond it: 2010.
 	StreamRetentionAgeSecsMax = 3153600000
 	// StreamRetentionFamilyBytesMax: bytes: its route plus 128 for each stream with a retention setting, per family. An
@@ -1252,6 +1259,9 @@ var All = []Bound{
 	{Name: "stream_consumers_per_family_max", Default: StreamConsumersPerFamilyMax, Least: 1, Unit: "consumers", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
 	{Name: "stream_consumer_family_bytes_max", Default: StreamConsumerFamilyBytesMax, Least: 1, Unit: "bytes of definitions incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
 	{Name: "stream_consumer_jobs_bytes_max", Default: StreamConsumerJobsBytesMax, Unit: "bytes of jobs", Scope: "one write of a consumer; a family has about four in flight", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Consumers must leave storage_pending_bytes_max to requests."},
+	{Name: "stream_consumer_wait_secs_max", Default: StreamConsumerWaitSecsMax, Unit: "s", Scope: "621", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 300", Because: "the client asks again"},
+	{Name: "stream_consumer_receipt_bytes_max", Default: StreamConsumerReceiptBytesMax, Unit: "bytes", Scope: "621", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The broker issues no longer receipt."},
+	{Name: "stream_consumer_watches_per_session_max", Default: StreamConsumerWatchesPerSessionMax, Least: 1, Unit: "parked WATCH_CONSUMER requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_retention_age_secs_max", Default: StreamRetentionAgeSecsMax, Unit: "s", Scope: "620", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "A hundred years fit every clock."},
 	{Name: "stream_retention_family_bytes_max", Default: StreamRetentionFamilyBytesMax, Least: 1, Unit: "bytes: its route plus 128 for each stream with a retention setting", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room", Because: "Every setting is kept in memory, also while its stream has no records."},
 	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},

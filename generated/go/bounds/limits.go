@@ -9,389 +9,391 @@ import (
 
 // Limits are the bounds that an operator may change, in the unit of the table All.
 type Limits struct {
-	FrameRecvMax                   int64 // bytes
-	SDKFrameRecvMax                int64 // bytes
-	PreauthSessionsMax             int64 // sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included
-	PreauthPerAddressMax           int64 // the same, per remote address
-	InboundTotalBytesMax           int64 // receive buffer bytes
-	HTTPHeaderBytesMax             int64 // bytes
-	ConnectionsMax                 int64 // connections, and sessions whose leases outlast theirs
-	ConnectionsPerAddressMax       int64 // connections as for connections_max, 0 for no limit
-	QUICHandshakesMax              int64 // handshakes in progress, each of which also counts for connections_max
-	QUICWindowBytes                int64 // received bytes that the session has not read
-	ConnectWaitMs                  int64 // ms
-	SessionInFlightMax             int64 // executing requests
-	SessionMalformedMax            int64 // malformed requests
-	SessionReadPauseFrames         int64 // queued answers
-	SessionReadPauseBytes          int64 // queued answer bytes
-	SessionAnswerFramesMax         int64 // frames
-	SessionAnswerBytesMax          int64 // bytes
-	SessionNotifyFramesMax         int64 // frames
-	SessionNotifyBytesMax          int64 // bytes
-	SessionRPCFramesMax            int64 // frames
-	SessionRPCBytesMax             int64 // bytes
-	OutboundTotalBytesMax          int64 // bytes
-	SessionReadTimeoutMs           int64 // ms from the first byte of a transport message
-	SessionWriteTimeoutMs          int64 // ms
-	CorrelationTableMax            int64 // ids in flight
-	CancelMemoryMax                int64 // completed ids
-	HeartbeatMs                    int64 // ms
-	SessionIdleMs                  int64 // ms
-	SDKRequestTimeoutMs            int64 // ms
-	SDKCloseTimeoutMs              int64 // ms
-	SDKPeerTimeoutMs               int64 // ms
-	DrainGraceMs                   int64 // ms
-	DomainMailboxMax               int64 // commands
-	DomainMailboxBytesMax          int64 // bytes of queued commands incl. 256 each
-	CommandDeadlineControlMs       int64 // ms
-	CommandDeadlineKVMs            int64 // ms
-	CommandDeadlineStreamMs        int64 // ms
-	CommandDeadlineQueueMs         int64 // ms
-	TokenBytesMax                  int64 // bytes
-	TokenJSONDepthMax              int64 // levels
-	PermissionsMax                 int64 // entries
-	FamiliesMax                    int64 // families
-	JwksKeysMax                    int64 // keys
-	JwksResponseBytesMax           int64 // bytes
-	SubsPerFamilyMax               int64 // registrations
-	FanoutSliceMax                 int64 // targets
-	MatchStepsMax                  int64 // nodes entered and segments looked up in an index of flexible depth
-	SDKInFlightMax                 int64 // requests
-	SDKQueueMax                    int64 // requests
-	SDKQueueBytesMax               int64 // bytes of queued requests
-	SDKCancelledMax                int64 // abandoned requests whose last reply is outstanding
-	SDKStatusEvents                int64 // events per status reader
-	SDKSubBufferMax                int64 // notifications
-	LeaseTTLSecsMax                int64 // s
-	LeaseWaitersPerKeyMax          int64 // waiters
-	LeaseWaitersPerSessionMax      int64 // waiters
-	LeaseWaitersPerFamilyMax       int64 // waiters
-	LeaseWaiterLabelsMax           int64 // correlated requests
-	LeasesPerSessionMax            int64 // leases
-	LeasesPerFamilyMax             int64 // leases
-	LeaseSessionBytesMax           int64 // bytes of leases, waiters and registrations: allocated capacity + 256 each
-	LeaseFamilyBytesMax            int64 // the same
-	LeaseFanoutJobsMax             int64 // unfinished fan-outs
-	LeaseSlicePushesMax            int64 // notifications
-	LeaseExpirySliceMax            int64 // deadlines
-	LeaseListExaminedMax           int64 // identities
-	LeaseListSliceMs               int64 // ms
-	LeaseSnapshotsPerSessionMax    int64 // retained snapshots
-	LeaseSnapshotsMax              int64 // retained snapshots
-	LeaseSnapshotYieldMs           int64 // ms
-	LeaseSnapshotSessionBytesMax   int64 // pinned bytes (L-66)
-	LeaseSnapshotTotalBytesMax     int64 // pinned bytes (L-66)
-	LeaseSnapshotIdleMs            int64 // ms
-	LeaseSnapshotAgeMs             int64 // ms
-	LeaseCursorMemoryMax           int64 // ended snapshots
-	ObsViewItemsMax                int64 // items
-	ObsChangeBuffer                int64 // events
-	ObsReconcileMinMs              int64 // ms
-	ObsReconcileMaxMs              int64 // ms
-	NoticeFanoutTargetsMax         int64 // targets
-	NoticeJobsMax                  int64 // queued publishes, their bytes count for domain_mailbox_bytes_max
-	NoticeTurnSlicesMax            int64 // slices
-	NoticePublisherSlicesMax       int64 // slices
-	NoticeJobsPerSessionMax        int64 // queued publishes
-	NoticeFamilyBytesMax           int64 // bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each
-	StorageFlushMs                 int64 // ms
-	StorageReserveBytes            int64 // bytes free, at most a tenth of the file system
-	StorageMemoryBytesMax          int64 // bytes
-	StoragePendingBytesMax         int64 // bytes accepted and not written
-	StorageWaitingMax              int64 // requests that wait for the store
-	StorageCacheBytes              int64 // bytes
-	KVCacheBytes                   int64 // bytes of pairs that were read
-	StorageMemtableBytes           int64 // bytes
-	QueueDelaySecsMax              int64 // s
-	QueueReservationSecsMax        int64 // s
-	QueueWaitersPerQueueMax        int64 // parked requests
-	QueueParkedPerSessionMax       int64 // parked requests
-	QueueWildcardQueuesMax         int64 // matching queues
-	QueueDepthMax                  int64 // messages
-	QueueBytesMax                  int64 // bytes incl. overhead
-	QueueReservationsPerSessionMax int64 // reservations
-	QueuesPerFamilyMax             int64 // queues
-	QueueLossWindowMs              int64 // ms
-	QueueAttemptsMax               int64 // failed attempts, 0 for no limit
-	QueueUnconfirmedMax            int64 // unconfirmed retries
-	QueueLenientLosses             int64 // 0 for off, 1 for on
-	QueueBackoffFirstMs            int64 // ms
-	QueueBackoffMaxMs              int64 // ms
-	QueueKeyMs                     int64 // ms
-	QueueKeysMax                   int64 // idempotency keys
-	QueueKeyLifetimeSecsMax        int64 // s
-	QueueLongKeysMax               int64 // idempotency keys with a lifetime
-	QueueRecordsMax                int64 // records of finished jobs
-	QueueJobWaitsPerSessionMax     int64 // parked WAIT requests
-	QueueResumeMs                  int64 // ms
-	QueueIdleSecs                  int64 // s
-	QueueIndexBytesMax             int64 // bytes incl. overhead
-	WritersWaitingPerSessionMax    int64 // parked writes of one domain
-	WritersWaitingBytesMax         int64 // bytes of the parked writes of one domain, each counted with 256 more
-	AttachmentBytesMax             int64 // bytes
-	AttachmentFamilyBytesMax       int64 // bytes of files
-	AttachmentsPerFamilyMax        int64 // pipes, uploads, and files that are not packed
-	AttachmentBufferBytesMax       int64 // bytes of unfinished files that may be packed
-	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
-	AttachmentPipeFloorBytes       int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
-	AttachmentOpenMax              int64 // open files
-	AttachmentLoanBytesMax         int64 // bytes of the bodies, plus 256 each
-	AttachmentIdleMs               int64 // ms without a block
-	SDKAttachmentsMax              int64 // transfers of one kind
-	SDKBodyMax                     int64 // bytes
-	SDKOutboxMessagesMax           int64 // messages that are not stored
-	SDKOutboxBytesMax              int64 // bytes of those messages
-	KVHeldBytesMax                 int64 // bytes of the routes and keys of held keys, each counted with 256 more
-	KVParkedPerSessionMax          int64 // parked CHANGES and HOLD requests
-	KVParkedBytesMax               int64 // bytes of parked CHANGES and HOLD requests, each counted with 256 more
-	KVWatchedBytesMax              int64 // bytes of the routes and prefixes that are watched, each counted with 512 more
-	KVChangesBytesMax              int64 // bytes of the remembered changes of watched prefixes, each counted with 256 more
-	KVWatchIdleMs                  int64 // ms without a CHANGES
-	KVKeyBytesMax                  int64 // bytes
-	KVTxPerSessionMax              int64 // open transactions
-	KVTxPerFamilyMax               int64 // open transactions
-	KVTxMutationsMax               int64 // operations
-	KVTxBytesMax                   int64 // bytes incl. overhead
-	KVTxIdleMs                     int64 // ms
-	KVTxTotalBytesMax              int64 // bytes incl. overhead and routes
-	KVTxAgeMs                      int64 // ms
-	RPCPendingMax                  int64 // calls
-	RPCPendingPerRouteMax          int64 // calls
-	RPCPendingPerSessionMax        int64 // calls
-	RPCRunningMax                  int64 // calls
-	RPCFamilyBytesMax              int64 // bytes of registrations, as notice_family_bytes_max
-	RPCMatchStepsMax               int64 // steps in the index, as match_steps_max
-	RPCWorkerWaitMs                int64 // ms after a cluster's failover or a follower's drain
-	RPCDeadlineMs                  int64 // ms
-	RPCTimeoutMs                   int64 // ms
-	RPCCancelGraceMs               int64 // ms
-	StreamIngestMetadataMax        int64 // bytes
-	StreamReadExaminedMax          int64 // offsets
-	StreamReadSliceMs              int64 // ms
-	StreamConsumerWindowBytesMax   int64 // bytes of unfinished jobs incl. overhead
-	StreamConsumersPerFamilyMax    int64 // consumers
-	StreamConsumerFamilyBytesMax   int64 // bytes of definitions incl. overhead
-	StreamRetentionFamilyBytesMax  int64 // bytes: its route plus 128 for each stream with a retention setting
-	StreamFollowersPerSessionMax   int64 // parked FETCH requests
-	StreamFollowersBytesMax        int64 // bytes of parked FETCH requests, each counted with 256 more
-	StreamSessionsPerSessionMax    int64 // append sessions
-	StreamSessionsPerFamilyMax     int64 // append sessions
-	StreamSessionIdleMs            int64 // ms
-	StreamBatchEventsMax           int64 // records
-	StreamBatchBytesMax            int64 // bytes
-	StreamNotifyMergeMs            int64 // ms
-	StreamsPerFamilyMax            int64 // resources
-	StreamFamilyBytesMax           int64 // bytes of the routes of its resources
-	StreamBatchTotalBytesMax       int64 // bytes incl. overhead and routes
-	StreamRetentionBytesPerSec     int64 // bytes removed in a second, incl. overhead
-	SchedulesPerFamilyMax          int64 // definitions
-	ScheduleFamilyBytesMax         int64 // bytes incl. overhead
-	ScheduleCatchUpMax             int64 // jobs
-	ClusterLogBytesMax             int64 // bytes of applied entries, at most half of storage_reserve_bytes
-	ClusterLogEntriesMax           int64 // applied entries
-	ClusterElectionMs              int64 // ms without a leader's heartbeat
-	ClusterDiskWriteMs             int64 // ms
-	ClusterDrainCallsMs            int64 // ms before GOAWAY
-	ClusterClockSkewMs             int64 // ms between a node's wall clock and the majority's
-	VaultResponseBytesMax          int64 // bytes
-	VaultRequestMs                 int64 // ms
-	VaultRefreshMs                 int64 // ms
-	QueueMetricsSeriesMax          int64 // queues with series of their own
-	StreamConsumerMetricsSeriesMax int64 // consumers with a series of their own
+	FrameRecvMax                       int64 // bytes
+	SDKFrameRecvMax                    int64 // bytes
+	PreauthSessionsMax                 int64 // sessions without a complete first record after preauth_grace_ms, TLS and HTTP upgrade included
+	PreauthPerAddressMax               int64 // the same, per remote address
+	InboundTotalBytesMax               int64 // receive buffer bytes
+	HTTPHeaderBytesMax                 int64 // bytes
+	ConnectionsMax                     int64 // connections, and sessions whose leases outlast theirs
+	ConnectionsPerAddressMax           int64 // connections as for connections_max, 0 for no limit
+	QUICHandshakesMax                  int64 // handshakes in progress, each of which also counts for connections_max
+	QUICWindowBytes                    int64 // received bytes that the session has not read
+	ConnectWaitMs                      int64 // ms
+	SessionInFlightMax                 int64 // executing requests
+	SessionMalformedMax                int64 // malformed requests
+	SessionReadPauseFrames             int64 // queued answers
+	SessionReadPauseBytes              int64 // queued answer bytes
+	SessionAnswerFramesMax             int64 // frames
+	SessionAnswerBytesMax              int64 // bytes
+	SessionNotifyFramesMax             int64 // frames
+	SessionNotifyBytesMax              int64 // bytes
+	SessionRPCFramesMax                int64 // frames
+	SessionRPCBytesMax                 int64 // bytes
+	OutboundTotalBytesMax              int64 // bytes
+	SessionReadTimeoutMs               int64 // ms from the first byte of a transport message
+	SessionWriteTimeoutMs              int64 // ms
+	CorrelationTableMax                int64 // ids in flight
+	CancelMemoryMax                    int64 // completed ids
+	HeartbeatMs                        int64 // ms
+	SessionIdleMs                      int64 // ms
+	SDKRequestTimeoutMs                int64 // ms
+	SDKCloseTimeoutMs                  int64 // ms
+	SDKPeerTimeoutMs                   int64 // ms
+	DrainGraceMs                       int64 // ms
+	DomainMailboxMax                   int64 // commands
+	DomainMailboxBytesMax              int64 // bytes of queued commands incl. 256 each
+	CommandDeadlineControlMs           int64 // ms
+	CommandDeadlineKVMs                int64 // ms
+	CommandDeadlineStreamMs            int64 // ms
+	CommandDeadlineQueueMs             int64 // ms
+	TokenBytesMax                      int64 // bytes
+	TokenJSONDepthMax                  int64 // levels
+	PermissionsMax                     int64 // entries
+	FamiliesMax                        int64 // families
+	JwksKeysMax                        int64 // keys
+	JwksResponseBytesMax               int64 // bytes
+	SubsPerFamilyMax                   int64 // registrations
+	FanoutSliceMax                     int64 // targets
+	MatchStepsMax                      int64 // nodes entered and segments looked up in an index of flexible depth
+	SDKInFlightMax                     int64 // requests
+	SDKQueueMax                        int64 // requests
+	SDKQueueBytesMax                   int64 // bytes of queued requests
+	SDKCancelledMax                    int64 // abandoned requests whose last reply is outstanding
+	SDKStatusEvents                    int64 // events per status reader
+	SDKSubBufferMax                    int64 // notifications
+	LeaseTTLSecsMax                    int64 // s
+	LeaseWaitersPerKeyMax              int64 // waiters
+	LeaseWaitersPerSessionMax          int64 // waiters
+	LeaseWaitersPerFamilyMax           int64 // waiters
+	LeaseWaiterLabelsMax               int64 // correlated requests
+	LeasesPerSessionMax                int64 // leases
+	LeasesPerFamilyMax                 int64 // leases
+	LeaseSessionBytesMax               int64 // bytes of leases, waiters and registrations: allocated capacity + 256 each
+	LeaseFamilyBytesMax                int64 // the same
+	LeaseFanoutJobsMax                 int64 // unfinished fan-outs
+	LeaseSlicePushesMax                int64 // notifications
+	LeaseExpirySliceMax                int64 // deadlines
+	LeaseListExaminedMax               int64 // identities
+	LeaseListSliceMs                   int64 // ms
+	LeaseSnapshotsPerSessionMax        int64 // retained snapshots
+	LeaseSnapshotsMax                  int64 // retained snapshots
+	LeaseSnapshotYieldMs               int64 // ms
+	LeaseSnapshotSessionBytesMax       int64 // pinned bytes (L-66)
+	LeaseSnapshotTotalBytesMax         int64 // pinned bytes (L-66)
+	LeaseSnapshotIdleMs                int64 // ms
+	LeaseSnapshotAgeMs                 int64 // ms
+	LeaseCursorMemoryMax               int64 // ended snapshots
+	ObsViewItemsMax                    int64 // items
+	ObsChangeBuffer                    int64 // events
+	ObsReconcileMinMs                  int64 // ms
+	ObsReconcileMaxMs                  int64 // ms
+	NoticeFanoutTargetsMax             int64 // targets
+	NoticeJobsMax                      int64 // queued publishes, their bytes count for domain_mailbox_bytes_max
+	NoticeTurnSlicesMax                int64 // slices
+	NoticePublisherSlicesMax           int64 // slices
+	NoticeJobsPerSessionMax            int64 // queued publishes
+	NoticeFamilyBytesMax               int64 // bytes of registrations: 3 × text + (segments + 2) × pattern_segment_overhead each
+	StorageFlushMs                     int64 // ms
+	StorageReserveBytes                int64 // bytes free, at most a tenth of the file system
+	StorageMemoryBytesMax              int64 // bytes
+	StoragePendingBytesMax             int64 // bytes accepted and not written
+	StorageWaitingMax                  int64 // requests that wait for the store
+	StorageCacheBytes                  int64 // bytes
+	KVCacheBytes                       int64 // bytes of pairs that were read
+	StorageMemtableBytes               int64 // bytes
+	QueueDelaySecsMax                  int64 // s
+	QueueReservationSecsMax            int64 // s
+	QueueWaitersPerQueueMax            int64 // parked requests
+	QueueParkedPerSessionMax           int64 // parked requests
+	QueueWildcardQueuesMax             int64 // matching queues
+	QueueDepthMax                      int64 // messages
+	QueueBytesMax                      int64 // bytes incl. overhead
+	QueueReservationsPerSessionMax     int64 // reservations
+	QueuesPerFamilyMax                 int64 // queues
+	QueueLossWindowMs                  int64 // ms
+	QueueAttemptsMax                   int64 // failed attempts, 0 for no limit
+	QueueUnconfirmedMax                int64 // unconfirmed retries
+	QueueLenientLosses                 int64 // 0 for off, 1 for on
+	QueueBackoffFirstMs                int64 // ms
+	QueueBackoffMaxMs                  int64 // ms
+	QueueKeyMs                         int64 // ms
+	QueueKeysMax                       int64 // idempotency keys
+	QueueKeyLifetimeSecsMax            int64 // s
+	QueueLongKeysMax                   int64 // idempotency keys with a lifetime
+	QueueRecordsMax                    int64 // records of finished jobs
+	QueueJobWaitsPerSessionMax         int64 // parked WAIT requests
+	QueueResumeMs                      int64 // ms
+	QueueIdleSecs                      int64 // s
+	QueueIndexBytesMax                 int64 // bytes incl. overhead
+	WritersWaitingPerSessionMax        int64 // parked writes of one domain
+	WritersWaitingBytesMax             int64 // bytes of the parked writes of one domain, each counted with 256 more
+	AttachmentBytesMax                 int64 // bytes
+	AttachmentFamilyBytesMax           int64 // bytes of files
+	AttachmentsPerFamilyMax            int64 // pipes, uploads, and files that are not packed
+	AttachmentBufferBytesMax           int64 // bytes of unfinished files that may be packed
+	AttachmentPipeBytesMax             int64 // bytes, of which each pipe reserves a window
+	AttachmentPipeFloorBytes           int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
+	AttachmentOpenMax                  int64 // open files
+	AttachmentLoanBytesMax             int64 // bytes of the bodies, plus 256 each
+	AttachmentIdleMs                   int64 // ms without a block
+	SDKAttachmentsMax                  int64 // transfers of one kind
+	SDKBodyMax                         int64 // bytes
+	SDKOutboxMessagesMax               int64 // messages that are not stored
+	SDKOutboxBytesMax                  int64 // bytes of those messages
+	KVHeldBytesMax                     int64 // bytes of the routes and keys of held keys, each counted with 256 more
+	KVParkedPerSessionMax              int64 // parked CHANGES and HOLD requests
+	KVParkedBytesMax                   int64 // bytes of parked CHANGES and HOLD requests, each counted with 256 more
+	KVWatchedBytesMax                  int64 // bytes of the routes and prefixes that are watched, each counted with 512 more
+	KVChangesBytesMax                  int64 // bytes of the remembered changes of watched prefixes, each counted with 256 more
+	KVWatchIdleMs                      int64 // ms without a CHANGES
+	KVKeyBytesMax                      int64 // bytes
+	KVTxPerSessionMax                  int64 // open transactions
+	KVTxPerFamilyMax                   int64 // open transactions
+	KVTxMutationsMax                   int64 // operations
+	KVTxBytesMax                       int64 // bytes incl. overhead
+	KVTxIdleMs                         int64 // ms
+	KVTxTotalBytesMax                  int64 // bytes incl. overhead and routes
+	KVTxAgeMs                          int64 // ms
+	RPCPendingMax                      int64 // calls
+	RPCPendingPerRouteMax              int64 // calls
+	RPCPendingPerSessionMax            int64 // calls
+	RPCRunningMax                      int64 // calls
+	RPCFamilyBytesMax                  int64 // bytes of registrations, as notice_family_bytes_max
+	RPCMatchStepsMax                   int64 // steps in the index, as match_steps_max
+	RPCWorkerWaitMs                    int64 // ms after a cluster's failover or a follower's drain
+	RPCDeadlineMs                      int64 // ms
+	RPCTimeoutMs                       int64 // ms
+	RPCCancelGraceMs                   int64 // ms
+	StreamIngestMetadataMax            int64 // bytes
+	StreamReadExaminedMax              int64 // offsets
+	StreamReadSliceMs                  int64 // ms
+	StreamConsumerWindowBytesMax       int64 // bytes of unfinished jobs incl. overhead
+	StreamConsumersPerFamilyMax        int64 // consumers
+	StreamConsumerFamilyBytesMax       int64 // bytes of definitions incl. overhead
+	StreamConsumerWatchesPerSessionMax int64 // parked WATCH_CONSUMER requests
+	StreamRetentionFamilyBytesMax      int64 // bytes: its route plus 128 for each stream with a retention setting
+	StreamFollowersPerSessionMax       int64 // parked FETCH requests
+	StreamFollowersBytesMax            int64 // bytes of parked FETCH requests, each counted with 256 more
+	StreamSessionsPerSessionMax        int64 // append sessions
+	StreamSessionsPerFamilyMax         int64 // append sessions
+	StreamSessionIdleMs                int64 // ms
+	StreamBatchEventsMax               int64 // records
+	StreamBatchBytesMax                int64 // bytes
+	StreamNotifyMergeMs                int64 // ms
+	StreamsPerFamilyMax                int64 // resources
+	StreamFamilyBytesMax               int64 // bytes of the routes of its resources
+	StreamBatchTotalBytesMax           int64 // bytes incl. overhead and routes
+	StreamRetentionBytesPerSec         int64 // bytes removed in a second, incl. overhead
+	SchedulesPerFamilyMax              int64 // definitions
+	ScheduleFamilyBytesMax             int64 // bytes incl. overhead
+	ScheduleCatchUpMax                 int64 // jobs
+	ClusterLogBytesMax                 int64 // bytes of applied entries, at most half of storage_reserve_bytes
+	ClusterLogEntriesMax               int64 // applied entries
+	ClusterElectionMs                  int64 // ms without a leader's heartbeat
+	ClusterDiskWriteMs                 int64 // ms
+	ClusterDrainCallsMs                int64 // ms before GOAWAY
+	ClusterClockSkewMs                 int64 // ms between a node's wall clock and the majority's
+	VaultResponseBytesMax              int64 // bytes
+	VaultRequestMs                     int64 // ms
+	VaultRefreshMs                     int64 // ms
+	QueueMetricsSeriesMax              int64 // queues with series of their own
+	StreamConsumerMetricsSeriesMax     int64 // consumers with a series of their own
 }
 
 // Default returns the limits that hold when an operator changed none.
 func Default() Limits {
 	return Limits{
-		FrameRecvMax:                   FrameRecvMax,
-		SDKFrameRecvMax:                SDKFrameRecvMax,
-		PreauthSessionsMax:             PreauthSessionsMax,
-		PreauthPerAddressMax:           PreauthPerAddressMax,
-		InboundTotalBytesMax:           InboundTotalBytesMax,
-		HTTPHeaderBytesMax:             HTTPHeaderBytesMax,
-		ConnectionsMax:                 ConnectionsMax,
-		ConnectionsPerAddressMax:       ConnectionsPerAddressMax,
-		QUICHandshakesMax:              QUICHandshakesMax,
-		QUICWindowBytes:                QUICWindowBytes,
-		ConnectWaitMs:                  ConnectWaitMs,
-		SessionInFlightMax:             SessionInFlightMax,
-		SessionMalformedMax:            SessionMalformedMax,
-		SessionReadPauseFrames:         SessionReadPauseFrames,
-		SessionReadPauseBytes:          SessionReadPauseBytes,
-		SessionAnswerFramesMax:         SessionAnswerFramesMax,
-		SessionAnswerBytesMax:          SessionAnswerBytesMax,
-		SessionNotifyFramesMax:         SessionNotifyFramesMax,
-		SessionNotifyBytesMax:          SessionNotifyBytesMax,
-		SessionRPCFramesMax:            SessionRPCFramesMax,
-		SessionRPCBytesMax:             SessionRPCBytesMax,
-		OutboundTotalBytesMax:          OutboundTotalBytesMax,
-		SessionReadTimeoutMs:           SessionReadTimeoutMs,
-		SessionWriteTimeoutMs:          SessionWriteTimeoutMs,
-		CorrelationTableMax:            CorrelationTableMax,
-		CancelMemoryMax:                CancelMemoryMax,
-		HeartbeatMs:                    HeartbeatMs,
-		SessionIdleMs:                  SessionIdleMs,
-		SDKRequestTimeoutMs:            SDKRequestTimeoutMs,
-		SDKCloseTimeoutMs:              SDKCloseTimeoutMs,
-		SDKPeerTimeoutMs:               SDKPeerTimeoutMs,
-		DrainGraceMs:                   DrainGraceMs,
-		DomainMailboxMax:               DomainMailboxMax,
-		DomainMailboxBytesMax:          DomainMailboxBytesMax,
-		CommandDeadlineControlMs:       CommandDeadlineControlMs,
-		CommandDeadlineKVMs:            CommandDeadlineKVMs,
-		CommandDeadlineStreamMs:        CommandDeadlineStreamMs,
-		CommandDeadlineQueueMs:         CommandDeadlineQueueMs,
-		TokenBytesMax:                  TokenBytesMax,
-		TokenJSONDepthMax:              TokenJSONDepthMax,
-		PermissionsMax:                 PermissionsMax,
-		FamiliesMax:                    FamiliesMax,
-		JwksKeysMax:                    JwksKeysMax,
-		JwksResponseBytesMax:           JwksResponseBytesMax,
-		SubsPerFamilyMax:               SubsPerFamilyMax,
-		FanoutSliceMax:                 FanoutSliceMax,
-		MatchStepsMax:                  MatchStepsMax,
-		SDKInFlightMax:                 SDKInFlightMax,
-		SDKQueueMax:                    SDKQueueMax,
-		SDKQueueBytesMax:               SDKQueueBytesMax,
-		SDKCancelledMax:                SDKCancelledMax,
-		SDKStatusEvents:                SDKStatusEvents,
-		SDKSubBufferMax:                SDKSubBufferMax,
-		LeaseTTLSecsMax:                LeaseTTLSecsMax,
-		LeaseWaitersPerKeyMax:          LeaseWaitersPerKeyMax,
-		LeaseWaitersPerSessionMax:      LeaseWaitersPerSessionMax,
-		LeaseWaitersPerFamilyMax:       LeaseWaitersPerFamilyMax,
-		LeaseWaiterLabelsMax:           LeaseWaiterLabelsMax,
-		LeasesPerSessionMax:            LeasesPerSessionMax,
-		LeasesPerFamilyMax:             LeasesPerFamilyMax,
-		LeaseSessionBytesMax:           LeaseSessionBytesMax,
-		LeaseFamilyBytesMax:            LeaseFamilyBytesMax,
-		LeaseFanoutJobsMax:             LeaseFanoutJobsMax,
-		LeaseSlicePushesMax:            LeaseSlicePushesMax,
-		LeaseExpirySliceMax:            LeaseExpirySliceMax,
-		LeaseListExaminedMax:           LeaseListExaminedMax,
-		LeaseListSliceMs:               LeaseListSliceMs,
-		LeaseSnapshotsPerSessionMax:    LeaseSnapshotsPerSessionMax,
-		LeaseSnapshotsMax:              LeaseSnapshotsMax,
-		LeaseSnapshotYieldMs:           LeaseSnapshotYieldMs,
-		LeaseSnapshotSessionBytesMax:   LeaseSnapshotSessionBytesMax,
-		LeaseSnapshotTotalBytesMax:     LeaseSnapshotTotalBytesMax,
-		LeaseSnapshotIdleMs:            LeaseSnapshotIdleMs,
-		LeaseSnapshotAgeMs:             LeaseSnapshotAgeMs,
-		LeaseCursorMemoryMax:           LeaseCursorMemoryMax,
-		ObsViewItemsMax:                ObsViewItemsMax,
-		ObsChangeBuffer:                ObsChangeBuffer,
-		ObsReconcileMinMs:              ObsReconcileMinMs,
-		ObsReconcileMaxMs:              ObsReconcileMaxMs,
-		NoticeFanoutTargetsMax:         NoticeFanoutTargetsMax,
-		NoticeJobsMax:                  NoticeJobsMax,
-		NoticeTurnSlicesMax:            NoticeTurnSlicesMax,
-		NoticePublisherSlicesMax:       NoticePublisherSlicesMax,
-		NoticeJobsPerSessionMax:        NoticeJobsPerSessionMax,
-		NoticeFamilyBytesMax:           NoticeFamilyBytesMax,
-		StorageFlushMs:                 StorageFlushMs,
-		StorageReserveBytes:            StorageReserveBytes,
-		StorageMemoryBytesMax:          StorageMemoryBytesMax,
-		StoragePendingBytesMax:         StoragePendingBytesMax,
-		StorageWaitingMax:              StorageWaitingMax,
-		StorageCacheBytes:              StorageCacheBytes,
-		KVCacheBytes:                   KVCacheBytes,
-		StorageMemtableBytes:           StorageMemtableBytes,
-		QueueDelaySecsMax:              QueueDelaySecsMax,
-		QueueReservationSecsMax:        QueueReservationSecsMax,
-		QueueWaitersPerQueueMax:        QueueWaitersPerQueueMax,
-		QueueParkedPerSessionMax:       QueueParkedPerSessionMax,
-		QueueWildcardQueuesMax:         QueueWildcardQueuesMax,
-		QueueDepthMax:                  QueueDepthMax,
-		QueueBytesMax:                  QueueBytesMax,
-		QueueReservationsPerSessionMax: QueueReservationsPerSessionMax,
-		QueuesPerFamilyMax:             QueuesPerFamilyMax,
-		QueueLossWindowMs:              QueueLossWindowMs,
-		QueueAttemptsMax:               QueueAttemptsMax,
-		QueueUnconfirmedMax:            QueueUnconfirmedMax,
-		QueueLenientLosses:             QueueLenientLosses,
-		QueueBackoffFirstMs:            QueueBackoffFirstMs,
-		QueueBackoffMaxMs:              QueueBackoffMaxMs,
-		QueueKeyMs:                     QueueKeyMs,
-		QueueKeysMax:                   QueueKeysMax,
-		QueueKeyLifetimeSecsMax:        QueueKeyLifetimeSecsMax,
-		QueueLongKeysMax:               QueueLongKeysMax,
-		QueueRecordsMax:                QueueRecordsMax,
-		QueueJobWaitsPerSessionMax:     QueueJobWaitsPerSessionMax,
-		QueueResumeMs:                  QueueResumeMs,
-		QueueIdleSecs:                  QueueIdleSecs,
-		QueueIndexBytesMax:             QueueIndexBytesMax,
-		WritersWaitingPerSessionMax:    WritersWaitingPerSessionMax,
-		WritersWaitingBytesMax:         WritersWaitingBytesMax,
-		AttachmentBytesMax:             AttachmentBytesMax,
-		AttachmentFamilyBytesMax:       AttachmentFamilyBytesMax,
-		AttachmentsPerFamilyMax:        AttachmentsPerFamilyMax,
-		AttachmentBufferBytesMax:       AttachmentBufferBytesMax,
-		AttachmentPipeBytesMax:         AttachmentPipeBytesMax,
-		AttachmentPipeFloorBytes:       AttachmentPipeFloorBytes,
-		AttachmentOpenMax:              AttachmentOpenMax,
-		AttachmentLoanBytesMax:         AttachmentLoanBytesMax,
-		AttachmentIdleMs:               AttachmentIdleMs,
-		SDKAttachmentsMax:              SDKAttachmentsMax,
-		SDKBodyMax:                     SDKBodyMax,
-		SDKOutboxMessagesMax:           SDKOutboxMessagesMax,
-		SDKOutboxBytesMax:              SDKOutboxBytesMax,
-		KVHeldBytesMax:                 KVHeldBytesMax,
-		KVParkedPerSessionMax:          KVParkedPerSessionMax,
-		KVParkedBytesMax:               KVParkedBytesMax,
-		KVWatchedBytesMax:              KVWatchedBytesMax,
-		KVChangesBytesMax:              KVChangesBytesMax,
-		KVWatchIdleMs:                  KVWatchIdleMs,
-		KVKeyBytesMax:                  KVKeyBytesMax,
-		KVTxPerSessionMax:              KVTxPerSessionMax,
-		KVTxPerFamilyMax:               KVTxPerFamilyMax,
-		KVTxMutationsMax:               KVTxMutationsMax,
-		KVTxBytesMax:                   KVTxBytesMax,
-		KVTxIdleMs:                     KVTxIdleMs,
-		KVTxTotalBytesMax:              KVTxTotalBytesMax,
-		KVTxAgeMs:                      KVTxAgeMs,
-		RPCPendingMax:                  RPCPendingMax,
-		RPCPendingPerRouteMax:          RPCPendingPerRouteMax,
-		RPCPendingPerSessionMax:        RPCPendingPerSessionMax,
-		RPCRunningMax:                  RPCRunningMax,
-		RPCFamilyBytesMax:              RPCFamilyBytesMax,
-		RPCMatchStepsMax:               RPCMatchStepsMax,
-		RPCWorkerWaitMs:                RPCWorkerWaitMs,
-		RPCDeadlineMs:                  RPCDeadlineMs,
-		RPCTimeoutMs:                   RPCTimeoutMs,
-		RPCCancelGraceMs:               RPCCancelGraceMs,
-		StreamIngestMetadataMax:        StreamIngestMetadataMax,
-		StreamReadExaminedMax:          StreamReadExaminedMax,
-		StreamReadSliceMs:              StreamReadSliceMs,
-		StreamConsumerWindowBytesMax:   StreamConsumerWindowBytesMax,
-		StreamConsumersPerFamilyMax:    StreamConsumersPerFamilyMax,
-		StreamConsumerFamilyBytesMax:   StreamConsumerFamilyBytesMax,
-		StreamRetentionFamilyBytesMax:  StreamRetentionFamilyBytesMax,
-		StreamFollowersPerSessionMax:   StreamFollowersPerSessionMax,
-		StreamFollowersBytesMax:        StreamFollowersBytesMax,
-		StreamSessionsPerSessionMax:    StreamSessionsPerSessionMax,
-		StreamSessionsPerFamilyMax:     StreamSessionsPerFamilyMax,
-		StreamSessionIdleMs:            StreamSessionIdleMs,
-		StreamBatchEventsMax:           StreamBatchEventsMax,
-		StreamBatchBytesMax:            StreamBatchBytesMax,
-		StreamNotifyMergeMs:            StreamNotifyMergeMs,
-		StreamsPerFamilyMax:            StreamsPerFamilyMax,
-		StreamFamilyBytesMax:           StreamFamilyBytesMax,
-		StreamBatchTotalBytesMax:       StreamBatchTotalBytesMax,
-		StreamRetentionBytesPerSec:     StreamRetentionBytesPerSec,
-		SchedulesPerFamilyMax:          SchedulesPerFamilyMax,
-		ScheduleFamilyBytesMax:         ScheduleFamilyBytesMax,
-		ScheduleCatchUpMax:             ScheduleCatchUpMax,
-		ClusterLogBytesMax:             ClusterLogBytesMax,
-		ClusterLogEntriesMax:           ClusterLogEntriesMax,
-		ClusterElectionMs:              ClusterElectionMs,
-		ClusterDiskWriteMs:             ClusterDiskWriteMs,
-		ClusterDrainCallsMs:            ClusterDrainCallsMs,
-		ClusterClockSkewMs:             ClusterClockSkewMs,
-		VaultResponseBytesMax:          VaultResponseBytesMax,
-		VaultRequestMs:                 VaultRequestMs,
-		VaultRefreshMs:                 VaultRefreshMs,
-		QueueMetricsSeriesMax:          QueueMetricsSeriesMax,
-		StreamConsumerMetricsSeriesMax: StreamConsumerMetricsSeriesMax,
+		FrameRecvMax:                       FrameRecvMax,
+		SDKFrameRecvMax:                    SDKFrameRecvMax,
+		PreauthSessionsMax:                 PreauthSessionsMax,
+		PreauthPerAddressMax:               PreauthPerAddressMax,
+		InboundTotalBytesMax:               InboundTotalBytesMax,
+		HTTPHeaderBytesMax:                 HTTPHeaderBytesMax,
+		ConnectionsMax:                     ConnectionsMax,
+		ConnectionsPerAddressMax:           ConnectionsPerAddressMax,
+		QUICHandshakesMax:                  QUICHandshakesMax,
+		QUICWindowBytes:                    QUICWindowBytes,
+		ConnectWaitMs:                      ConnectWaitMs,
+		SessionInFlightMax:                 SessionInFlightMax,
+		SessionMalformedMax:                SessionMalformedMax,
+		SessionReadPauseFrames:             SessionReadPauseFrames,
+		SessionReadPauseBytes:              SessionReadPauseBytes,
+		SessionAnswerFramesMax:             SessionAnswerFramesMax,
+		SessionAnswerBytesMax:              SessionAnswerBytesMax,
+		SessionNotifyFramesMax:             SessionNotifyFramesMax,
+		SessionNotifyBytesMax:              SessionNotifyBytesMax,
+		SessionRPCFramesMax:                SessionRPCFramesMax,
+		SessionRPCBytesMax:                 SessionRPCBytesMax,
+		OutboundTotalBytesMax:              OutboundTotalBytesMax,
+		SessionReadTimeoutMs:               SessionReadTimeoutMs,
+		SessionWriteTimeoutMs:              SessionWriteTimeoutMs,
+		CorrelationTableMax:                CorrelationTableMax,
+		CancelMemoryMax:                    CancelMemoryMax,
+		HeartbeatMs:                        HeartbeatMs,
+		SessionIdleMs:                      SessionIdleMs,
+		SDKRequestTimeoutMs:                SDKRequestTimeoutMs,
+		SDKCloseTimeoutMs:                  SDKCloseTimeoutMs,
+		SDKPeerTimeoutMs:                   SDKPeerTimeoutMs,
+		DrainGraceMs:                       DrainGraceMs,
+		DomainMailboxMax:                   DomainMailboxMax,
+		DomainMailboxBytesMax:              DomainMailboxBytesMax,
+		CommandDeadlineControlMs:           CommandDeadlineControlMs,
+		CommandDeadlineKVMs:                CommandDeadlineKVMs,
+		CommandDeadlineStreamMs:            CommandDeadlineStreamMs,
+		CommandDeadlineQueueMs:             CommandDeadlineQueueMs,
+		TokenBytesMax:                      TokenBytesMax,
+		TokenJSONDepthMax:                  TokenJSONDepthMax,
+		PermissionsMax:                     PermissionsMax,
+		FamiliesMax:                        FamiliesMax,
+		JwksKeysMax:                        JwksKeysMax,
+		JwksResponseBytesMax:               JwksResponseBytesMax,
+		SubsPerFamilyMax:                   SubsPerFamilyMax,
+		FanoutSliceMax:                     FanoutSliceMax,
+		MatchStepsMax:                      MatchStepsMax,
+		SDKInFlightMax:                     SDKInFlightMax,
+		SDKQueueMax:                        SDKQueueMax,
+		SDKQueueBytesMax:                   SDKQueueBytesMax,
+		SDKCancelledMax:                    SDKCancelledMax,
+		SDKStatusEvents:                    SDKStatusEvents,
+		SDKSubBufferMax:                    SDKSubBufferMax,
+		LeaseTTLSecsMax:                    LeaseTTLSecsMax,
+		LeaseWaitersPerKeyMax:              LeaseWaitersPerKeyMax,
+		LeaseWaitersPerSessionMax:          LeaseWaitersPerSessionMax,
+		LeaseWaitersPerFamilyMax:           LeaseWaitersPerFamilyMax,
+		LeaseWaiterLabelsMax:               LeaseWaiterLabelsMax,
+		LeasesPerSessionMax:                LeasesPerSessionMax,
+		LeasesPerFamilyMax:                 LeasesPerFamilyMax,
+		LeaseSessionBytesMax:               LeaseSessionBytesMax,
+		LeaseFamilyBytesMax:                LeaseFamilyBytesMax,
+		LeaseFanoutJobsMax:                 LeaseFanoutJobsMax,
+		LeaseSlicePushesMax:                LeaseSlicePushesMax,
+		LeaseExpirySliceMax:                LeaseExpirySliceMax,
+		LeaseListExaminedMax:               LeaseListExaminedMax,
+		LeaseListSliceMs:                   LeaseListSliceMs,
+		LeaseSnapshotsPerSessionMax:        LeaseSnapshotsPerSessionMax,
+		LeaseSnapshotsMax:                  LeaseSnapshotsMax,
+		LeaseSnapshotYieldMs:               LeaseSnapshotYieldMs,
+		LeaseSnapshotSessionBytesMax:       LeaseSnapshotSessionBytesMax,
+		LeaseSnapshotTotalBytesMax:         LeaseSnapshotTotalBytesMax,
+		LeaseSnapshotIdleMs:                LeaseSnapshotIdleMs,
+		LeaseSnapshotAgeMs:                 LeaseSnapshotAgeMs,
+		LeaseCursorMemoryMax:               LeaseCursorMemoryMax,
+		ObsViewItemsMax:                    ObsViewItemsMax,
+		ObsChangeBuffer:                    ObsChangeBuffer,
+		ObsReconcileMinMs:                  ObsReconcileMinMs,
+		ObsReconcileMaxMs:                  ObsReconcileMaxMs,
+		NoticeFanoutTargetsMax:             NoticeFanoutTargetsMax,
+		NoticeJobsMax:                      NoticeJobsMax,
+		NoticeTurnSlicesMax:                NoticeTurnSlicesMax,
+		NoticePublisherSlicesMax:           NoticePublisherSlicesMax,
+		NoticeJobsPerSessionMax:            NoticeJobsPerSessionMax,
+		NoticeFamilyBytesMax:               NoticeFamilyBytesMax,
+		StorageFlushMs:                     StorageFlushMs,
+		StorageReserveBytes:                StorageReserveBytes,
+		StorageMemoryBytesMax:              StorageMemoryBytesMax,
+		StoragePendingBytesMax:             StoragePendingBytesMax,
+		StorageWaitingMax:                  StorageWaitingMax,
+		StorageCacheBytes:                  StorageCacheBytes,
+		KVCacheBytes:                       KVCacheBytes,
+		StorageMemtableBytes:               StorageMemtableBytes,
+		QueueDelaySecsMax:                  QueueDelaySecsMax,
+		QueueReservationSecsMax:            QueueReservationSecsMax,
+		QueueWaitersPerQueueMax:            QueueWaitersPerQueueMax,
+		QueueParkedPerSessionMax:           QueueParkedPerSessionMax,
+		QueueWildcardQueuesMax:             QueueWildcardQueuesMax,
+		QueueDepthMax:                      QueueDepthMax,
+		QueueBytesMax:                      QueueBytesMax,
+		QueueReservationsPerSessionMax:     QueueReservationsPerSessionMax,
+		QueuesPerFamilyMax:                 QueuesPerFamilyMax,
+		QueueLossWindowMs:                  QueueLossWindowMs,
+		QueueAttemptsMax:                   QueueAttemptsMax,
+		QueueUnconfirmedMax:                QueueUnconfirmedMax,
+		QueueLenientLosses:                 QueueLenientLosses,
+		QueueBackoffFirstMs:                QueueBackoffFirstMs,
+		QueueBackoffMaxMs:                  QueueBackoffMaxMs,
+		QueueKeyMs:                         QueueKeyMs,
+		QueueKeysMax:                       QueueKeysMax,
+		QueueKeyLifetimeSecsMax:            QueueKeyLifetimeSecsMax,
+		QueueLongKeysMax:                   QueueLongKeysMax,
+		QueueRecordsMax:                    QueueRecordsMax,
+		QueueJobWaitsPerSessionMax:         QueueJobWaitsPerSessionMax,
+		QueueResumeMs:                      QueueResumeMs,
+		QueueIdleSecs:                      QueueIdleSecs,
+		QueueIndexBytesMax:                 QueueIndexBytesMax,
+		WritersWaitingPerSessionMax:        WritersWaitingPerSessionMax,
+		WritersWaitingBytesMax:             WritersWaitingBytesMax,
+		AttachmentBytesMax:                 AttachmentBytesMax,
+		AttachmentFamilyBytesMax:           AttachmentFamilyBytesMax,
+		AttachmentsPerFamilyMax:            AttachmentsPerFamilyMax,
+		AttachmentBufferBytesMax:           AttachmentBufferBytesMax,
+		AttachmentPipeBytesMax:             AttachmentPipeBytesMax,
+		AttachmentPipeFloorBytes:           AttachmentPipeFloorBytes,
+		AttachmentOpenMax:                  AttachmentOpenMax,
+		AttachmentLoanBytesMax:             AttachmentLoanBytesMax,
+		AttachmentIdleMs:                   AttachmentIdleMs,
+		SDKAttachmentsMax:                  SDKAttachmentsMax,
+		SDKBodyMax:                         SDKBodyMax,
+		SDKOutboxMessagesMax:               SDKOutboxMessagesMax,
+		SDKOutboxBytesMax:                  SDKOutboxBytesMax,
+		KVHeldBytesMax:                     KVHeldBytesMax,
+		KVParkedPerSessionMax:              KVParkedPerSessionMax,
+		KVParkedBytesMax:                   KVParkedBytesMax,
+		KVWatchedBytesMax:                  KVWatchedBytesMax,
+		KVChangesBytesMax:                  KVChangesBytesMax,
+		KVWatchIdleMs:                      KVWatchIdleMs,
+		KVKeyBytesMax:                      KVKeyBytesMax,
+		KVTxPerSessionMax:                  KVTxPerSessionMax,
+		KVTxPerFamilyMax:                   KVTxPerFamilyMax,
+		KVTxMutationsMax:                   KVTxMutationsMax,
+		KVTxBytesMax:                       KVTxBytesMax,
+		KVTxIdleMs:                         KVTxIdleMs,
+		KVTxTotalBytesMax:                  KVTxTotalBytesMax,
+		KVTxAgeMs:                          KVTxAgeMs,
+		RPCPendingMax:                      RPCPendingMax,
+		RPCPendingPerRouteMax:              RPCPendingPerRouteMax,
+		RPCPendingPerSessionMax:            RPCPendingPerSessionMax,
+		RPCRunningMax:                      RPCRunningMax,
+		RPCFamilyBytesMax:                  RPCFamilyBytesMax,
+		RPCMatchStepsMax:                   RPCMatchStepsMax,
+		RPCWorkerWaitMs:                    RPCWorkerWaitMs,
+		RPCDeadlineMs:                      RPCDeadlineMs,
+		RPCTimeoutMs:                       RPCTimeoutMs,
+		RPCCancelGraceMs:                   RPCCancelGraceMs,
+		StreamIngestMetadataMax:            StreamIngestMetadataMax,
+		StreamReadExaminedMax:              StreamReadExaminedMax,
+		StreamReadSliceMs:                  StreamReadSliceMs,
+		StreamConsumerWindowBytesMax:       StreamConsumerWindowBytesMax,
+		StreamConsumersPerFamilyMax:        StreamConsumersPerFamilyMax,
+		StreamConsumerFamilyBytesMax:       StreamConsumerFamilyBytesMax,
+		StreamConsumerWatchesPerSessionMax: StreamConsumerWatchesPerSessionMax,
+		StreamRetentionFamilyBytesMax:      StreamRetentionFamilyBytesMax,
+		StreamFollowersPerSessionMax:       StreamFollowersPerSessionMax,
+		StreamFollowersBytesMax:            StreamFollowersBytesMax,
+		StreamSessionsPerSessionMax:        StreamSessionsPerSessionMax,
+		StreamSessionsPerFamilyMax:         StreamSessionsPerFamilyMax,
+		StreamSessionIdleMs:                StreamSessionIdleMs,
+		StreamBatchEventsMax:               StreamBatchEventsMax,
+		StreamBatchBytesMax:                StreamBatchBytesMax,
+		StreamNotifyMergeMs:                StreamNotifyMergeMs,
+		StreamsPerFamilyMax:                StreamsPerFamilyMax,
+		StreamFamilyBytesMax:               StreamFamilyBytesMax,
+		StreamBatchTotalBytesMax:           StreamBatchTotalBytesMax,
+		StreamRetentionBytesPerSec:         StreamRetentionBytesPerSec,
+		SchedulesPerFamilyMax:              SchedulesPerFamilyMax,
+		ScheduleFamilyBytesMax:             ScheduleFamilyBytesMax,
+		ScheduleCatchUpMax:                 ScheduleCatchUpMax,
+		ClusterLogBytesMax:                 ClusterLogBytesMax,
+		ClusterLogEntriesMax:               ClusterLogEntriesMax,
+		ClusterElectionMs:                  ClusterElectionMs,
+		ClusterDiskWriteMs:                 ClusterDiskWriteMs,
+		ClusterDrainCallsMs:                ClusterDrainCallsMs,
+		ClusterClockSkewMs:                 ClusterClockSkewMs,
+		VaultResponseBytesMax:              VaultResponseBytesMax,
+		VaultRequestMs:                     VaultRequestMs,
+		VaultRefreshMs:                     VaultRefreshMs,
+		QueueMetricsSeriesMax:              QueueMetricsSeriesMax,
+		StreamConsumerMetricsSeriesMax:     StreamConsumerMetricsSeriesMax,
 	}
 }
 
@@ -754,6 +756,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.StreamConsumersPerFamilyMax
 	case "stream_consumer_family_bytes_max":
 		return &l.StreamConsumerFamilyBytesMax
+	case "stream_consumer_watches_per_session_max":
+		return &l.StreamConsumerWatchesPerSessionMax
 	case "stream_retention_family_bytes_max":
 		return &l.StreamRetentionFamilyBytesMax
 	case "stream_followers_per_session_max":

@@ -356,6 +356,10 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Stream != nil {
 			return t.streamSetRetention(s, call, value)
 		}
+	case wire.TypeStreamWatchConsumer:
+		if t.Stream != nil {
+			return t.streamWatchConsumer(s, call, value)
+		}
 	case wire.TypeScheduleCreate:
 		if t.Schedule != nil {
 			return t.scheduleCreate(s, call, value)
@@ -453,6 +457,8 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 	case wire.TypeStreamFetch:
 		return t.Stream.Cancel(s, call)
 	case wire.TypeStreamBeginWait:
+		return t.Stream.Cancel(s, call)
+	case wire.TypeStreamWatchConsumer:
 		return t.Stream.Cancel(s, call)
 	case wire.TypeCommitApply:
 		return t.Commit.Cancel(s, call)

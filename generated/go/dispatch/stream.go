@@ -56,6 +56,8 @@ type StreamHandler interface {
 	ConsumerInfo(s peer.Session, call peer.Call, req wire.StreamConsumerInfoRequestView, beyondBound error)
 	// SetRetention: change the limits of a stream's retention that are given.
 	SetRetention(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamSetRetentionRequestView)
+	// WatchConsumer: wait until a consumer is deleted, and create it again if the broker has other data.
+	WatchConsumer(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamWatchConsumerRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -530,5 +532,32 @@ func (t *Table) streamSetRetention(s peer.Session, call peer.Call, value []byte)
 		return Done
 	}
 	t.Stream.SetRetention(s, call, target, req)
+	return Done
+}
+
+// streamWatchConsumer serves message 621.
+func (t *Table) streamWatchConsumer(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamWatchConsumerRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessRead, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.WatchConsumer(s, call, target, req)
 	return Done
 }

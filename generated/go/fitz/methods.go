@@ -1780,6 +1780,88 @@ func (c *StreamClient) SetRetention(ctx context.Context, route string, o *Stream
 	return _decodeStreamRetention(r), nil
 }
 
+// StreamWatchConsumerOptions are the options of WatchConsumer. Nil and the zero value mean the defaults.
+type StreamWatchConsumerOptions struct {
+	// Whether the jobs of each stream run one at a time, in order. The default is stream.
+	Order StreamConsumerOrder
+	// Only records whose discriminator is one of these make a job. It holds at most 256 items
+	// (stream_filter_values_max). The default is empty.
+	Types []string
+	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+	// The default is empty.
+	ExceptTypes []string
+	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+	// (stream_discriminator_bytes_max). The default is empty.
+	TypePrefix string
+	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+	// (stream_consumer_window_max). The default is 10000, and zero selects it.
+	Window uint32
+	// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+	Start StreamConsumerStart
+	// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+	// milliseconds. The default is unset.
+	Since time.Time
+	// What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+	// (stream_consumer_receipt_bytes_max). The default is empty.
+	Receipt []byte
+}
+
+// WatchConsumer waits while a consumer exists, and returns a receipt for the next call. It fails with
+// stream.consumer_not_found once the consumer is deleted. If the broker's data was replaced since the receipt, as
+// by a restore, it creates the consumer again and returns at once. Consuming a stream does this automatically. It
+// needs the same access as creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in
+// the broker. It fails with conn.unsupported if the broker lacks the capability consumer_watch.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
+// stream.backend_error, request.cancelled, storage.corrupt.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+//
+// selector: The streams.
+//
+// wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most 300
+// s (stream_consumer_wait_secs_max).
+func (c *StreamClient) WatchConsumer(ctx context.Context, queue string, selector string, wait time.Duration, o *StreamWatchConsumerOptions) (v []byte, err error) {
+	o = cmp.Or(o, &StreamWatchConsumerOptions{})
+	e := encoder{op: &sdk.StreamWatchConsumerOperation, route: selector}
+	var request wire.StreamWatchConsumerRequest
+	request.Queue = queue
+	request.Selector = selector
+	request.Wait = encodeDuration[uint64](&e, "wait", wait, 1000)
+	if o.Order != "" {
+		request.Order, request.HasOrder = encodeWord(&e, "order", o.Order, _numbersOfStreamConsumerOrder), true
+	}
+	if len(o.Types) > 0 {
+		request.Types, request.HasTypes = o.Types, true
+	}
+	if len(o.ExceptTypes) > 0 {
+		request.ExceptTypes, request.HasExceptTypes = o.ExceptTypes, true
+	}
+	if o.TypePrefix != "" {
+		request.TypePrefix, request.HasTypePrefix = o.TypePrefix, true
+	}
+	if o.Window != 0 {
+		request.Window, request.HasWindow = o.Window, true
+	}
+	if o.Start != "" {
+		request.Start, request.HasStart = encodeWord(&e, "start", o.Start, _numbersOfStreamConsumerStart), true
+	}
+	if !o.Since.IsZero() {
+		request.Since, request.HasSince = encodeInstant(&e, "since", o.Since), true
+	}
+	if len(o.Receipt) > 0 {
+		request.Receipt, request.HasReceipt = o.Receipt, true
+	}
+	e.wait = sdk.Time(request.EffectiveWait(), 1000)
+	var r wire.StreamWatchConsumerReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Receipt
+	return v, nil
+}
+
 // Create stores a definition for live subscribers, replacing any with the same route. It fails if that one has a
 // queue. The broker validates the cron expression.
 //

@@ -350,6 +350,12 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.StreamSetRetentionRequest{},
 		},
 		{
+			Operation: &StreamWatchConsumerOperation,
+			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error, request.cancelled, storage.corrupt.",
+			Reply:     new(wire.StreamWatchConsumerReply),
+			Request:   &wire.StreamWatchConsumerRequest{},
+		},
+		{
 			Operation: &ScheduleCreateOperation,
 			Refusals:  "The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron, schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.",
 			Reply:     new(wire.ScheduleCreateReply),

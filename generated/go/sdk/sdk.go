@@ -344,6 +344,7 @@ const (
 	OpStreamDeleteConsumer = "stream.delete_consumer" // Remove a consumer.
 	OpStreamConsumerInfo   = "stream.consumer_info"   // Read the definition and the lag of a consumer.
 	OpStreamSetRetention   = "stream.set_retention"   // Change the limits of a stream's retention that are given.
+	OpStreamWatchConsumer  = "stream.watch_consumer"  // Wait until a consumer is deleted, and create it again if the broker has other data.
 	OpScheduleCreate       = "schedule.create"        // Store a definition, in place of one with the same route.
 	OpScheduleCancel       = "schedule.cancel"        // Remove a definition. One that does not exist counts as removed.
 	OpScheduleCreateMany   = "schedule.create_many"   // Store several definitions, all or none. Access is needed to every route.

@@ -417,6 +417,27 @@ func StreamSetRetention(ctx context.Context, c Caller, request *wire.StreamSetRe
 	return reply, err
 }
 
+// StreamWatchConsumerOperation is what is known of StreamWatchConsumer.
+var StreamWatchConsumerOperation = Operation{
+	Check:  checkStreamSelector,
+	Domain: "stream",
+	Name:   "stream.watch_consumer",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapConsumerWatch
+		return needs
+	},
+	Type: wire.TypeStreamWatchConsumer,
+}
+
+// StreamWatchConsumer: wait until a consumer is deleted, and create it again if the broker has other data. The broker
+// may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+// stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+// request.cancelled, storage.corrupt. (S-96)
+func StreamWatchConsumer(ctx context.Context, c Caller, request *wire.StreamWatchConsumerRequest) (reply wire.StreamWatchConsumerReply, err error) {
+	err = c.Exchange(ctx, &StreamWatchConsumerOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
 // StreamFeed makes and ends the registrations of the domain.
 var StreamFeed = Feed{
 	Begin: func(selector string) Message {

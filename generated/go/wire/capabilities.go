@@ -61,10 +61,12 @@ const (
 	// CapJobEndings: jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a
 	// push that cancels a running job.
 	CapJobEndings Capabilities = 1 << 33
+	// CapConsumerWatch: WATCH_CONSUMER, and the passed streams in CONSUMER_INFO.
+	CapConsumerWatch Capabilities = 1 << 34
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -126,6 +128,8 @@ func capabilityName(bit Capabilities) string {
 		return "job_starts"
 	case CapJobEndings:
 		return "job_endings"
+	case CapConsumerWatch:
+		return "consumer_watch"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -270,6 +274,7 @@ var Permissions = []Permission{
 	{TypeStreamCreateConsumer, "stream.create_consumer", "stream", AccessRead, false},
 	{TypeStreamUpdateConsumer, "stream.update_consumer", "stream", AccessRead, false},
 	{TypeStreamSetRetention, "stream.set_retention", "stream", AccessAll, false},
+	{TypeStreamWatchConsumer, "stream.watch_consumer", "stream", AccessRead, false},
 	{TypeScheduleCreate, "schedule.create", "schedule", AccessWrite, false},
 	{TypeScheduleCancel, "schedule.cancel", "schedule", AccessWrite, false},
 	{TypeScheduleList, "schedule.list_by_offset", "schedule", AccessRead, true},

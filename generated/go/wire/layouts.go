@@ -224,6 +224,8 @@ var Messages = []MessageLayout{
 	{Type: TypeStreamConsumerInfo, Part: Success, ToClient: true, Name: "StreamConsumerInfoReply", Layout: &layoutStreamConsumerInfoReply, MinSize: StreamConsumerInfoReplyMinSize, MaxSize: StreamConsumerInfoReplyMaxSize, New: newValue[StreamConsumerInfoReply], NewView: newView[StreamConsumerInfoReplyView]},
 	{Type: TypeStreamSetRetention, Part: Ask, ToBroker: true, Name: "StreamSetRetentionRequest", Layout: &layoutStreamSetRetentionRequest, MinSize: StreamSetRetentionRequestMinSize, MaxSize: StreamSetRetentionRequestMaxSize, New: newValue[StreamSetRetentionRequest], NewView: newView[StreamSetRetentionRequestView]},
 	{Type: TypeStreamSetRetention, Part: Success, ToClient: true, Name: "StreamSetRetentionReply", Layout: &layoutStreamSetRetentionReply, MinSize: StreamSetRetentionReplyMinSize, MaxSize: StreamSetRetentionReplyMaxSize, New: newValue[StreamSetRetentionReply], NewView: newView[StreamSetRetentionReplyView]},
+	{Type: TypeStreamWatchConsumer, Part: Ask, ToBroker: true, Name: "StreamWatchConsumerRequest", Layout: &layoutStreamWatchConsumerRequest, MinSize: StreamWatchConsumerRequestMinSize, MaxSize: StreamWatchConsumerRequestMaxSize, New: newValue[StreamWatchConsumerRequest], NewView: newView[StreamWatchConsumerRequestView]},
+	{Type: TypeStreamWatchConsumer, Part: Success, ToClient: true, Name: "StreamWatchConsumerReply", Layout: &layoutStreamWatchConsumerReply, MinSize: StreamWatchConsumerReplyMinSize, MaxSize: StreamWatchConsumerReplyMaxSize, New: newValue[StreamWatchConsumerReply], NewView: newView[StreamWatchConsumerReplyView]},
 	{Type: TypeStreamNotify, Part: Alone, ToClient: true, Name: "StreamNotify", Layout: &layoutStreamNotify, MinSize: StreamNotifyMinSize, MaxSize: StreamNotifyMaxSize, New: newValue[StreamNotify], NewView: newView[StreamNotifyView]},
 	{Type: TypeScheduleCreate, Part: Ask, ToBroker: true, Name: "ScheduleCreateRequest", Layout: &layoutScheduleCreateRequest, MinSize: ScheduleCreateRequestMinSize, MaxSize: ScheduleCreateRequestMaxSize, New: newValue[ScheduleCreateRequest], NewView: newView[ScheduleCreateRequestView]},
 	{Type: TypeScheduleCreate, Part: Success, ToClient: true, Name: "ScheduleCreateReply", Layout: &layoutScheduleCreateReply, MinSize: ScheduleCreateReplyMinSize, MaxSize: ScheduleCreateReplyMaxSize, New: newValue[ScheduleCreateReply], NewView: newView[ScheduleCreateReplyView]},
@@ -392,6 +394,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapCallHeaders), Name: "call_headers"},
 	{Number: uint64(CapJobStarts), Name: "job_starts"},
 	{Number: uint64(CapJobEndings), Name: "job_endings"},
+	{Number: uint64(CapConsumerWatch), Name: "consumer_watch"},
 }
 
 // codeNames are the error codes.

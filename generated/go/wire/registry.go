@@ -112,6 +112,7 @@ const (
 	TypeStreamDeleteConsumer MessageType = 618
 	TypeStreamConsumerInfo   MessageType = 619
 	TypeStreamSetRetention   MessageType = 620
+	TypeStreamWatchConsumer  MessageType = 621
 	TypeScheduleCreate       MessageType = 700
 	TypeScheduleCancel       MessageType = 701
 	TypeScheduleList         MessageType = 702
@@ -378,42 +379,44 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[97], true
 	case TypeStreamSetRetention:
 		return messageTable[98], true
-	case TypeScheduleCreate:
+	case TypeStreamWatchConsumer:
 		return messageTable[99], true
-	case TypeScheduleCancel:
+	case TypeScheduleCreate:
 		return messageTable[100], true
-	case TypeScheduleList:
+	case TypeScheduleCancel:
 		return messageTable[101], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleList:
 		return messageTable[102], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleSubscribe:
 		return messageTable[103], true
-	case TypeScheduleNotify:
+	case TypeScheduleUnsubscribe:
 		return messageTable[104], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleNotify:
 		return messageTable[105], true
-	case TypeScheduleListV2:
+	case TypeScheduleCreateBatch:
 		return messageTable[106], true
-	case TypeScheduleDefine:
+	case TypeScheduleListV2:
 		return messageTable[107], true
-	case TypeScheduleDescribe:
+	case TypeScheduleDefine:
 		return messageTable[108], true
-	case TypeScheduleDue:
+	case TypeScheduleDescribe:
 		return messageTable[109], true
-	case TypeCommitApply:
+	case TypeScheduleDue:
 		return messageTable[110], true
-	case TypeCommitSync:
+	case TypeCommitApply:
 		return messageTable[111], true
-	case TypeAttachmentCreate:
+	case TypeCommitSync:
 		return messageTable[112], true
-	case TypeAttachmentWrite:
+	case TypeAttachmentCreate:
 		return messageTable[113], true
-	case TypeAttachmentRead:
+	case TypeAttachmentWrite:
 		return messageTable[114], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentRead:
 		return messageTable[115], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentDrop:
 		return messageTable[116], true
+	case TypeAttachmentTicket:
+		return messageTable[117], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -458,7 +461,7 @@ func (t MessageType) WaitsForWriter() bool {
 // WaitsForData reports whether a request may park while there is nothing to read.
 func (t MessageType) WaitsForData() bool {
 	switch t {
-	case TypeKVChanges, TypeKVHold, TypeQueueReserve, TypeQueueTake, TypeQueueWait, TypeStreamFetch:
+	case TypeKVChanges, TypeKVHold, TypeQueueReserve, TypeQueueTake, TypeQueueWait, TypeStreamFetch, TypeStreamWatchConsumer:
 		return true
 	}
 	return false
@@ -581,6 +584,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeStreamDeleteConsumer, Name: "stream.delete_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
 	{Type: TypeStreamConsumerInfo, Name: "stream.consumer_info", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
 	{Type: TypeStreamSetRetention, Name: "stream.set_retention", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamWatchConsumer, Name: "stream.watch_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapConsumerWatch, Cancellable: true, Form: "coded"},
 	{Type: TypeScheduleCreate, Name: "schedule.create", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleCancel, Name: "schedule.cancel", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleList, Name: "schedule.list", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},

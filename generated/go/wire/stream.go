@@ -6085,6 +6085,276 @@ func (v *StreamSetRetentionReplyView) read(r *codec.Reader) {
 	v.MaxBytes = r.U64(&fieldStreamSetRetentionReply_MaxBytes)
 }
 
+// StreamWatchConsumerRequest asks for stream.watch_consumer (message 621). Wait until a consumer is deleted, and create
+// it again if the broker has other data.
+//
+// Rules: S-96.
+type StreamWatchConsumerRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+	// The streams; at most route_bytes_max bytes.
+	Selector string
+	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
+	Order    StreamConsumerOrder
+	HasOrder bool
+	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
+	Types    []string
+	HasTypes bool
+	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
+	ExceptTypes    []string
+	HasExceptTypes bool
+	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
+	// wire only with HasTypePrefix.
+	TypePrefix    string
+	HasTypePrefix bool
+	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the
+	// wire only with HasWindow.
+	Window    uint32
+	HasWindow bool
+	// Whether to begin with the oldest record that is kept, or after the latest one; on the wire only with HasStart.
+	Start    StreamConsumerStart
+	HasStart bool
+	// Begin with the first record that was stored at or after this time, instead of start; on the wire only with HasSince.
+	Since    uint64
+	HasSince bool
+	// How long to wait; in seconds, more than stream_consumer_wait_secs_max counts as that.
+	Wait uint64
+	// What the previous call returned. Without it, the call returns at once; at most stream_consumer_receipt_bytes_max
+	// bytes, on the wire only with HasReceipt.
+	Receipt    []byte
+	HasReceipt bool
+}
+
+// Sizes of a StreamWatchConsumerRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamWatchConsumerRequestMinSize = 24
+	StreamWatchConsumerRequestMaxSize = 41590
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamWatchConsumerRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamWatchConsumerRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamWatchConsumerRequest) DecodeValue(value []byte) error {
+	var v StreamWatchConsumerRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamWatchConsumerRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamWatchConsumerRequest_Queue, m.Queue, bounds.RouteBytesMax)
+	w.Route(&fieldStreamWatchConsumerRequest_Selector, m.Selector, bounds.RouteBytesMax)
+	w.Bool(m.HasOrder)
+	if m.HasOrder {
+		w.U8(uint8(m.Order))
+		w.Known(&fieldStreamWatchConsumerRequest_Order, m.Order.Known())
+	}
+	w.Bool(m.HasTypes)
+	if m.HasTypes {
+		writeStringList(w, &fieldStreamWatchConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.Types)
+	}
+	w.Bool(m.HasExceptTypes)
+	if m.HasExceptTypes {
+		writeStringList(w, &fieldStreamWatchConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.ExceptTypes)
+	}
+	w.Bool(m.HasTypePrefix)
+	if m.HasTypePrefix {
+		w.String(&fieldStreamWatchConsumerRequest_TypePrefix, m.TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	w.Bool(m.HasWindow)
+	if m.HasWindow {
+		w.U32(m.Window)
+		w.Range(&fieldStreamWatchConsumerRequest_Window, uint64(m.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+	w.Bool(m.HasStart)
+	if m.HasStart {
+		w.U8(uint8(m.Start))
+		w.Known(&fieldStreamWatchConsumerRequest_Start, m.Start.Known())
+	}
+	w.Bool(m.HasSince)
+	if m.HasSince {
+		w.U64(m.Since)
+	}
+	w.U64(m.Wait)
+	w.Bool(m.HasReceipt)
+	if m.HasReceipt {
+		w.Bytes(&fieldStreamWatchConsumerRequest_Receipt, m.Receipt, bounds.StreamConsumerReceiptBytesMax)
+	}
+}
+
+// StreamWatchConsumerRequestView is a StreamWatchConsumerRequest whose text, bytes and lists alias the value that it
+// was read from.
+type StreamWatchConsumerRequestView struct {
+	Queue          []byte
+	Selector       []byte
+	Order          StreamConsumerOrder
+	HasOrder       bool
+	Types          StringList
+	HasTypes       bool
+	ExceptTypes    StringList
+	HasExceptTypes bool
+	TypePrefix     []byte
+	HasTypePrefix  bool
+	Window         uint32
+	HasWindow      bool
+	Start          StreamConsumerStart
+	HasStart       bool
+	Since          uint64
+	HasSince       bool
+	Wait           uint64
+	Receipt        []byte
+	HasReceipt     bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamWatchConsumerRequestView) DecodeValue(value []byte) error {
+	*v = StreamWatchConsumerRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamWatchConsumerRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamWatchConsumerRequestView) Owned() StreamWatchConsumerRequest {
+	return StreamWatchConsumerRequest{
+		Queue:          string(v.Queue),
+		Selector:       string(v.Selector),
+		Order:          v.Order,
+		HasOrder:       v.HasOrder,
+		Types:          v.Types.Owned(),
+		HasTypes:       v.HasTypes,
+		ExceptTypes:    v.ExceptTypes.Owned(),
+		HasExceptTypes: v.HasExceptTypes,
+		TypePrefix:     string(v.TypePrefix),
+		HasTypePrefix:  v.HasTypePrefix,
+		Window:         v.Window,
+		HasWindow:      v.HasWindow,
+		Start:          v.Start,
+		HasStart:       v.HasStart,
+		Since:          v.Since,
+		HasSince:       v.HasSince,
+		Wait:           v.Wait,
+		Receipt:        append([]byte(nil), v.Receipt...),
+		HasReceipt:     v.HasReceipt,
+	}
+}
+
+func (v *StreamWatchConsumerRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamWatchConsumerRequest_Queue, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldStreamWatchConsumerRequest_Selector, bounds.RouteBytesMax)
+	if v.HasOrder = r.Bool(&fieldStreamWatchConsumerRequest_Order); v.HasOrder {
+		v.Order = StreamConsumerOrder(r.U8(&fieldStreamWatchConsumerRequest_Order))
+		r.Known(&fieldStreamWatchConsumerRequest_Order, v.Order.Known())
+	}
+	if v.HasTypes = r.Bool(&fieldStreamWatchConsumerRequest_Types); v.HasTypes {
+		v.Types.read(r, &fieldStreamWatchConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasExceptTypes = r.Bool(&fieldStreamWatchConsumerRequest_ExceptTypes); v.HasExceptTypes {
+		v.ExceptTypes.read(r, &fieldStreamWatchConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasTypePrefix = r.Bool(&fieldStreamWatchConsumerRequest_TypePrefix); v.HasTypePrefix {
+		v.TypePrefix = r.String(&fieldStreamWatchConsumerRequest_TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	if v.HasWindow = r.Bool(&fieldStreamWatchConsumerRequest_Window); v.HasWindow {
+		v.Window = r.U32(&fieldStreamWatchConsumerRequest_Window)
+		r.Range(&fieldStreamWatchConsumerRequest_Window, uint64(v.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+	if v.HasStart = r.Bool(&fieldStreamWatchConsumerRequest_Start); v.HasStart {
+		v.Start = StreamConsumerStart(r.U8(&fieldStreamWatchConsumerRequest_Start))
+		r.Known(&fieldStreamWatchConsumerRequest_Start, v.Start.Known())
+	}
+	if v.HasSince = r.Bool(&fieldStreamWatchConsumerRequest_Since); v.HasSince {
+		v.Since = r.U64(&fieldStreamWatchConsumerRequest_Since)
+	}
+	v.Wait = r.U64(&fieldStreamWatchConsumerRequest_Wait)
+	if v.HasReceipt = r.Bool(&fieldStreamWatchConsumerRequest_Receipt); v.HasReceipt {
+		v.Receipt = r.Bytes(&fieldStreamWatchConsumerRequest_Receipt, bounds.StreamConsumerReceiptBytesMax)
+	}
+}
+
+// EffectiveWait is the Wait that counts: more than stream_consumer_wait_secs_max is stream_consumer_wait_secs_max.
+func (m *StreamWatchConsumerRequest) EffectiveWait() uint64 {
+	return min(m.Wait, bounds.StreamConsumerWaitSecsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than stream_consumer_wait_secs_max is stream_consumer_wait_secs_max.
+func (m *StreamWatchConsumerRequestView) EffectiveWait() uint64 {
+	return min(m.Wait, bounds.StreamConsumerWaitSecsMax)
+}
+
+// StreamWatchConsumerReply is the success of stream.watch_consumer (message 621).
+//
+// Rules: S-96.
+type StreamWatchConsumerReply struct {
+	// Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes.
+	Receipt []byte
+}
+
+// Sizes of a StreamWatchConsumerReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamWatchConsumerReplyMinSize = 5
+	StreamWatchConsumerReplyMaxSize = 69
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamWatchConsumerReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamWatchConsumerReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamWatchConsumerReply) DecodeValue(value []byte) error {
+	var v StreamWatchConsumerReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamWatchConsumerReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bytes(&fieldStreamWatchConsumerReply_Receipt, m.Receipt, bounds.StreamConsumerReceiptBytesMax)
+}
+
+// StreamWatchConsumerReplyView is a StreamWatchConsumerReply whose text, bytes and lists alias the value that it was
+// read from.
+type StreamWatchConsumerReplyView struct {
+	Receipt []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamWatchConsumerReplyView) DecodeValue(value []byte) error {
+	*v = StreamWatchConsumerReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamWatchConsumerReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamWatchConsumerReplyView) Owned() StreamWatchConsumerReply {
+	return StreamWatchConsumerReply{
+		Receipt: append([]byte(nil), v.Receipt...),
+	}
+}
+
+func (v *StreamWatchConsumerReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamWatchConsumerReply, uint64(r.U8(&statusStreamWatchConsumerReply)), statusSuccess)
+	v.Receipt = r.Bytes(&fieldStreamWatchConsumerReply_Receipt, bounds.StreamConsumerReceiptBytesMax)
+}
+
 // StreamNotify is the value of stream.notify (message 609). Records have become readable.
 //
 // Sent by the broker.

@@ -661,6 +661,33 @@ var (
 	fieldStreamSetRetentionReply_MaxBytes = codec.Field{Name: "stream.set_retention.reply.max_bytes", Clause: rulesStreamSetRetentionReply}
 )
 
+const rulesStreamWatchConsumerRequest = "S-96"
+
+// Fields of StreamWatchConsumerRequest as errors name them.
+var (
+	valueStreamWatchConsumerRequest             = codec.Field{Name: "stream.watch_consumer", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Queue       = codec.Field{Name: "stream.watch_consumer.queue", Bound: "route_bytes_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Selector    = codec.Field{Name: "stream.watch_consumer.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Order       = codec.Field{Name: "stream.watch_consumer.order", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Types       = codec.Field{Name: "stream.watch_consumer.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_ExceptTypes = codec.Field{Name: "stream.watch_consumer.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_TypePrefix  = codec.Field{Name: "stream.watch_consumer.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Window      = codec.Field{Name: "stream.watch_consumer.window", Bound: "stream_consumer_window_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Start       = codec.Field{Name: "stream.watch_consumer.start", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Since       = codec.Field{Name: "stream.watch_consumer.since", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Wait        = codec.Field{Name: "stream.watch_consumer.wait", Bound: "stream_consumer_wait_secs_max", Clause: rulesStreamWatchConsumerRequest}
+	fieldStreamWatchConsumerRequest_Receipt     = codec.Field{Name: "stream.watch_consumer.receipt", Bound: "stream_consumer_receipt_bytes_max", Clause: rulesStreamWatchConsumerRequest}
+)
+
+const rulesStreamWatchConsumerReply = "S-96"
+
+// Fields of StreamWatchConsumerReply as errors name them.
+var (
+	valueStreamWatchConsumerReply         = codec.Field{Name: "stream.watch_consumer.reply", Clause: rulesStreamWatchConsumerReply}
+	statusStreamWatchConsumerReply        = codec.Field{Name: "stream.watch_consumer.reply.status", Clause: rulesStreamWatchConsumerReply}
+	fieldStreamWatchConsumerReply_Receipt = codec.Field{Name: "stream.watch_consumer.reply.receipt", Bound: "stream_consumer_receipt_bytes_max", Clause: rulesStreamWatchConsumerReply}
+)
+
 const rulesStreamNotify = "S-50, S-51"
 
 // Fields of StreamNotify as errors name them.

@@ -2168,6 +2168,127 @@ var layoutStreamSetRetentionReply = codec.Layout{
 	},
 }
 
+var layoutStreamWatchConsumerRequest = codec.Layout{
+	Name:  "stream.watch_consumer",
+	Doc:   "Wait until a consumer is deleted, and create it again if the broker has other data.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamWatchConsumerRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamWatchConsumerRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "selector",
+			Field:    &fieldStreamWatchConsumerRequest_Selector,
+			Type:     codec.TypeSelector,
+			Doc:      "The streams.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "order",
+			Field:    &fieldStreamWatchConsumerRequest_Order,
+			Type:     codec.TypeU8,
+			Doc:      "Whether the jobs of each stream run one at a time, in order.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerOrderStream), Name: "stream"}, {Number: uint64(StreamConsumerOrderNone), Name: "none"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "types",
+			Field:    &fieldStreamWatchConsumerRequest_Types,
+			Type:     codec.TypeList,
+			Doc:      "Only records whose discriminator is one of these make a job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "types", Field: &fieldStreamWatchConsumerRequest_Types, Type: codec.TypeString, Doc: "Only records whose discriminator is one of these make a job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "except_types",
+			Field:    &fieldStreamWatchConsumerRequest_ExceptTypes,
+			Type:     codec.TypeList,
+			Doc:      "Records whose discriminator is one of these make no job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "except_types", Field: &fieldStreamWatchConsumerRequest_ExceptTypes, Type: codec.TypeString, Doc: "Records whose discriminator is one of these make no job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "type_prefix",
+			Field:    &fieldStreamWatchConsumerRequest_TypePrefix,
+			Type:     codec.TypeString,
+			Doc:      "Only records whose discriminator starts with this make a job.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "window",
+			Field:    &fieldStreamWatchConsumerRequest_Window,
+			Type:     codec.TypeU32,
+			Doc:      "The consumer stops reading while its queue has this many unfinished jobs.",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.StreamConsumerWindowMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "start",
+			Field:    &fieldStreamWatchConsumerRequest_Start,
+			Type:     codec.TypeU8,
+			Doc:      "Whether to begin with the oldest record that is kept, or after the latest one.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerStartFirst), Name: "first"}, {Number: uint64(StreamConsumerStartEnd), Name: "end"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "since",
+			Field:    &fieldStreamWatchConsumerRequest_Since,
+			Type:     codec.TypeU64,
+			Doc:      "Begin with the first record that was stored at or after this time, instead of start.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldStreamWatchConsumerRequest_Wait,
+			Type:  codec.TypeU64,
+			Doc:   "How long to wait.",
+			Unit:  "s",
+		},
+		{
+			Name:     "receipt",
+			Field:    &fieldStreamWatchConsumerRequest_Receipt,
+			Type:     codec.TypeBytes,
+			Doc:      "What the previous call returned. Without it, the call returns at once.",
+			MaxBytes: bounds.StreamConsumerReceiptBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamWatchConsumerReply = codec.Layout{
+	Name:  "stream.watch_consumer.reply",
+	Doc:   "Wait until a consumer is deleted, and create it again if the broker has other data.",
+	Value: &valueStreamWatchConsumerReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamWatchConsumerReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "receipt",
+			Field:    &fieldStreamWatchConsumerReply_Receipt,
+			Type:     codec.TypeBytes,
+			Doc:      "Names the data in which the consumer exists.",
+			MaxBytes: bounds.StreamConsumerReceiptBytesMax,
+		},
+	},
+}
+
 var layoutStreamNotify = codec.Layout{
 	Name:  "stream.notify",
 	Doc:   "Records have become readable.",

@@ -956,6 +956,14 @@ func FuzzStreamSetRetentionReply(f *testing.F) {
 	fuzzValue(f, &layoutStreamSetRetentionReply, newValue[StreamSetRetentionReply], newView[StreamSetRetentionReplyView], "00000000000000001e0000000000100000")
 }
 
+func FuzzStreamWatchConsumerRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamWatchConsumerRequest, newValue[StreamWatchConsumerRequest], newView[StreamWatchConsumerRequestView], "0000000571756575650000001573747265616d3a2f2f7265616c6d2f617265612f2a0100010000000100000005747970657301000000010000000c6578636570742d7479706573010000000b747970652d70726566697801000000050100010000000000000005000000000000001e0100000003010203")
+}
+
+func FuzzStreamWatchConsumerReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamWatchConsumerReply, newValue[StreamWatchConsumerReply], newView[StreamWatchConsumerReplyView], "0000000003010203")
+}
+
 func FuzzStreamNotify(f *testing.F) {
 	fuzzValue(f, &layoutStreamNotify, newValue[StreamNotify], newView[StreamNotifyView], "00000000000000050000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f75726365000000046a736f6e")
 }

@@ -46,6 +46,9 @@ type StreamConsumeOptions struct {
 // fitz-time and, if the record has them, fitz-type and fitz-metadata (in base64). Metadata above 2 KiB is replaced by
 // fitz-metadata-size.
 //
+// If the broker's data is replaced, as by a restore, the consumer is created again. If it is deleted, the result stops
+// with stream.consumer_not_found.
+//
 // It fails with stream.consumer_conflict if the queue has a consumer with another selector, filter or order. For other
 // options, call CreateConsumer and QueueClient.Consume.
 func (s *StreamClient) Consume(
@@ -68,7 +71,11 @@ func (s *StreamClient) Consume(
 	if err != nil {
 		return nil, err
 	}
-	return k.start(ctx)
+	if _, err := k.start(ctx); err != nil {
+		return nil, err
+	}
+	s.startWatch(k, selector, o)
+	return k, nil
 }
 
 // ensureConsumer calls CreateConsumer, again after transient errors until the request timeout (S-95).

@@ -938,6 +938,15 @@ pub const STREAM_CONSUMER_FAMILY_BYTES_MAX: u64 = 33554432;
 /// Bytes of jobs, per one write of a consumer; a family has about four in flight.
 pub const STREAM_CONSUMER_JOBS_BYTES_MAX: u64 = 1048576;
 
+/// S, per 621.
+pub const STREAM_CONSUMER_WAIT_SECS_MAX: u64 = 300;
+
+/// Bytes, per 621.
+pub const STREAM_CONSUMER_RECEIPT_BYTES_MAX: u64 = 64;
+
+/// Parked WATCH_CONSUMER requests, per session.
+pub const STREAM_CONSUMER_WATCHES_PER_SESSION_MAX: u64 = 10000;
+
 /// S, per 620.
 pub const STREAM_RETENTION_AGE_SECS_MAX: u64 = 3153600000;
 

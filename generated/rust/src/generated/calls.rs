@@ -37,6 +37,7 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "stream.delete_consumer" => Box::pin(method_stream_delete_consumer(client, v)),
         "stream.consumer_info" => Box::pin(method_stream_consumer_info(client, v)),
         "stream.set_retention" => Box::pin(method_stream_set_retention(client, v)),
+        "stream.watch_consumer" => Box::pin(method_stream_watch_consumer(client, v)),
         "schedule.create" => Box::pin(method_schedule_create(client, v)),
         "schedule.cancel" => Box::pin(method_schedule_cancel(client, v)),
         "schedule.create_many" => Box::pin(method_schedule_create_many(client, v)),
@@ -243,6 +244,20 @@ async fn method_stream_set_retention(client: &crate::Client, v: &NamedValue) -> 
     let out = match v.get("max_age") { Some(x) => out.max_age(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("max_bytes") { Some(x) => out.max_bytes(x.parse::<u64>()?), None => out };
     client.stream().set_retention(v.field("route")?.parse::<String>()?, out).await.map(show_stream_retention)
+}
+
+async fn method_stream_watch_consumer(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamWatchConsumerOptions::default();
+    let out = match v.get("order") { Some(x) => out.order(parse_stream_consumer_order(x)?), None => out };
+    let out = match v.get("types") { Some(x) => out.types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("except_types") { Some(x) => out.except_types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("type_prefix") { Some(x) => out.type_prefix(x.parse::<String>()?), None => out };
+    let out = match v.get("window") { Some(x) => out.window(x.parse::<u32>()?), None => out };
+    let out = match v.get("start") { Some(x) => out.start(parse_stream_consumer_start(x)?), None => out };
+    let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("receipt") { Some(x) => out.receipt(x.parse::<String>()?.into_bytes()), None => out };
+    let r = client.stream().watch_consumer(v.field("queue")?.parse::<String>()?, v.field("selector")?.parse::<String>()?, std::time::Duration::from_millis(v.field("wait")?.parse()?), out).await?;
+    Ok(NamedValue::text(String::from_utf8_lossy(&r)))
 }
 
 async fn method_schedule_create(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {

@@ -2576,6 +2576,124 @@ impl crate::StreamClient {
     }
 }
 
+/// The options of stream.watch_consumer.
+#[derive(Clone, Debug, Default)]
+pub struct StreamWatchConsumerOptions {
+    pub(crate) order: Option<StreamConsumerOrder>,
+    pub(crate) types: Vec<String>,
+    pub(crate) except_types: Vec<String>,
+    pub(crate) type_prefix: String,
+    pub(crate) window: u32,
+    pub(crate) start: Option<StreamConsumerStart>,
+    pub(crate) since: Option<std::time::SystemTime>,
+    pub(crate) receipt: Vec<u8>,
+}
+
+impl StreamWatchConsumerOptions {
+    /// Whether the jobs of each stream run one at a time, in order. The default is stream.
+    #[must_use]
+    pub fn order(mut self, order: StreamConsumerOrder) -> Self {
+        self.order = Some(order);
+        self
+    }
+
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    #[must_use]
+    pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    #[must_use]
+    pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    #[must_use]
+    pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
+        self.type_prefix = type_prefix.into();
+        self
+    }
+
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    #[must_use]
+    pub fn window(mut self, window: u32) -> Self {
+        self.window = window;
+        self
+    }
+
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    #[must_use]
+    pub fn start(mut self, start: StreamConsumerStart) -> Self {
+        self.start = Some(start);
+        self
+    }
+
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    #[must_use]
+    pub fn since(mut self, since: std::time::SystemTime) -> Self {
+        self.since = Some(since);
+        self
+    }
+
+    /// What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+    /// (stream_consumer_receipt_bytes_max). The default is empty.
+    #[must_use]
+    pub fn receipt(mut self, receipt: impl Into<Vec<u8>>) -> Self {
+        self.receipt = receipt.into();
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
+    /// once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates
+    /// the consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
+    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
+    /// with conn.unsupported if the broker lacks the capability consumer_watch.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// selector: The streams.
+    ///
+    /// wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most
+    /// 300 s (stream_consumer_wait_secs_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.consumer_conflict,
+    /// stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error, request.cancelled, storage.corrupt.
+    pub async fn watch_consumer(&self, queue: impl AsRef<str>, selector: impl AsRef<str>, wait: std::time::Duration, options: StreamWatchConsumerOptions) -> Result<Vec<u8>, Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_WATCH_CONSUMER, selector.as_ref(), || {
+            Ok(super::stream::StreamWatchConsumerRequest {
+                queue: queue.as_ref().to_owned(),
+                selector: selector.as_ref().to_owned(),
+                wait: crate::core::options::units::<u64>("wait", wait, 1000)?,
+                order: match options.order { Some(one) => Some(self::encode_stream_consumer_order(one)), None => None },
+                types: crate::core::method::unless_zero(options.types),
+                except_types: crate::core::method::unless_zero(options.except_types),
+                type_prefix: crate::core::method::unless_zero(options.type_prefix),
+                window: crate::core::method::unless_zero(options.window),
+                start: match options.start { Some(one) => Some(self::encode_stream_consumer_start(one)), None => None },
+                since: match options.since { Some(one) => Some(crate::core::method::encode_instant("since", one)?), None => None },
+                receipt: crate::core::method::unless_zero(options.receipt),
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::STREAM_WATCH_CONSUMER, &request?, 0).await?;
+        Ok(r.receipt)
+    }
+}
+
 impl crate::ScheduleClient {
     /// Stores a definition for live subscribers, replacing any with the same route. It fails if that one has a queue.
     /// The broker validates the cron expression.

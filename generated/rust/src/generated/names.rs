@@ -215,6 +215,8 @@ pub mod operation {
     pub const STREAM_CONSUMER_INFO: &str = "stream.consumer_info";
     /// Change the limits of a stream's retention that are given.
     pub const STREAM_SET_RETENTION: &str = "stream.set_retention";
+    /// Wait until a consumer is deleted, and create it again if the broker has other data.
+    pub const STREAM_WATCH_CONSUMER: &str = "stream.watch_consumer";
     /// Store a definition, in place of one with the same route.
     pub const SCHEDULE_CREATE: &str = "schedule.create";
     /// Remove a definition. One that does not exist counts as removed.

@@ -195,6 +195,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "stream.consumer_info", kind: 619, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamConsumerInfoReply> },
     RecordCodec { name: "stream.set_retention", kind: 620, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamSetRetentionRequest> },
     RecordCodec { name: "stream.set_retention", kind: 620, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamSetRetentionReply> },
+    RecordCodec { name: "stream.watch_consumer", kind: 621, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamWatchConsumerRequest> },
+    RecordCodec { name: "stream.watch_consumer", kind: 621, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamWatchConsumerReply> },
     RecordCodec { name: "stream.notify", kind: 609, to_broker: false, form: Form::Push, copy: copy::<super::stream::StreamNotify> },
     RecordCodec { name: "schedule.create", kind: 700, to_broker: true, form: Form::Request, copy: copy::<super::schedule::ScheduleCreateRequest> },
     RecordCodec { name: "schedule.create", kind: 700, to_broker: false, form: Form::Reply, copy: copy::<super::schedule::ScheduleCreateReply> },

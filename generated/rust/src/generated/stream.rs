@@ -2414,6 +2414,115 @@ impl Record for StreamSetRetentionReply {
     }
 }
 
+/// Wait until a consumer is deleted, and create it again if the broker has other data.
+/// Rules: S-96.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StreamWatchConsumerRequest {
+    /// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+    pub queue: String,
+    /// The streams; at most route_bytes_max bytes.
+    pub selector: String,
+    /// Whether the jobs of each stream run one at a time, in order.
+    pub order: Option<StreamConsumerOrder>,
+    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// stream_filter_bytes_max bytes.
+    pub types: Option<Vec<String>>,
+    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// stream_filter_bytes_max bytes.
+    pub except_types: Option<Vec<String>>,
+    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    pub type_prefix: Option<String>,
+    /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
+    pub window: Option<u32>,
+    /// Whether to begin with the oldest record that is kept, or after the latest one.
+    pub start: Option<StreamConsumerStart>,
+    /// Begin with the first record that was stored at or after this time, instead of start.
+    pub since: Option<u64>,
+    /// How long to wait; in seconds, more than stream_consumer_wait_secs_max counts as that.
+    pub wait: u64,
+    /// What the previous call returned. Without it, the call returns at once; at most stream_consumer_receipt_bytes_max
+    /// bytes.
+    pub receipt: Option<Vec<u8>>,
+    pub _extensible: (),
+}
+
+impl Record for StreamWatchConsumerRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("queue", "route_bytes_max").text(&self.queue, bounds::ROUTE_BYTES_MAX, false);
+        w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
+        w.flag(self.order.is_some());
+        if let Some(v) = &self.order {
+            w.field("order", "").known(*v);
+        }
+        w.flag(self.types.is_some());
+        if let Some(v) = &self.types {
+            w.list_field("types", "stream_filter_values_max", "stream_filter_bytes_max").list(Ends::Count(32), v, bounds::STREAM_FILTER_VALUES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| w.field("types", "stream_filter_bytes_max").text(v, bounds::STREAM_FILTER_BYTES_MAX, false));
+        }
+        w.flag(self.except_types.is_some());
+        if let Some(v) = &self.except_types {
+            w.list_field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max").list(Ends::Count(32), v, bounds::STREAM_FILTER_CLAUSES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |w, v| w.field("except_types", "stream_filter_bytes_max").text(v, bounds::STREAM_FILTER_BYTES_MAX, false));
+        }
+        w.flag(self.type_prefix.is_some());
+        if let Some(v) = &self.type_prefix {
+            w.field("type_prefix", "stream_discriminator_bytes_max").text(v, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
+        }
+        w.flag(self.window.is_some());
+        if let Some(v) = &self.window {
+            w.field("window", "stream_consumer_window_max").ranged(*v, 1, bounds::STREAM_CONSUMER_WINDOW_MAX.into());
+        }
+        w.flag(self.start.is_some());
+        if let Some(v) = &self.start {
+            w.field("start", "").known(*v);
+        }
+        w.flag(self.since.is_some());
+        if let Some(v) = &self.since {
+            w.field("since", "").u64(*v);
+        }
+        w.field("wait", "stream_consumer_wait_secs_max").u64(self.wait);
+        w.flag(self.receipt.is_some());
+        if let Some(v) = &self.receipt {
+            w.field("receipt", "stream_consumer_receipt_bytes_max").blob(v, bounds::STREAM_CONSUMER_RECEIPT_BYTES_MAX, false);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let queue = r.text(bounds::ROUTE_BYTES_MAX, false)?;
+        let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let order = if r.flag()? { Some(r.known()?) } else { None };
+        let types = if r.flag()? { Some(r.list(Ends::Count(32), 4, bounds::STREAM_FILTER_VALUES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |r| r.text(bounds::STREAM_FILTER_BYTES_MAX, false))?) } else { None };
+        let except_types = if r.flag()? { Some(r.list(Ends::Count(32), 4, bounds::STREAM_FILTER_CLAUSES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |r| r.text(bounds::STREAM_FILTER_BYTES_MAX, false))?) } else { None };
+        let type_prefix = if r.flag()? { Some(r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?) } else { None };
+        let window = if r.flag()? { Some(r.ranged(1, bounds::STREAM_CONSUMER_WINDOW_MAX.into())?) } else { None };
+        let start = if r.flag()? { Some(r.known()?) } else { None };
+        let since = if r.flag()? { Some(r.u64()?) } else { None };
+        let wait = r.u64()?;
+        let receipt = if r.flag()? { Some(r.blob(bounds::STREAM_CONSUMER_RECEIPT_BYTES_MAX, false)?) } else { None };
+        Ok(Self { queue, selector, order, types, except_types, type_prefix, window, start, since, wait, receipt, _extensible: () })
+    }
+}
+
+/// Wait until a consumer is deleted, and create it again if the broker has other data.
+/// Rules: S-96.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StreamWatchConsumerReply {
+    /// Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes.
+    pub receipt: Vec<u8>,
+    pub _extensible: (),
+}
+
+impl Record for StreamWatchConsumerReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("receipt", "stream_consumer_receipt_bytes_max").blob(&self.receipt, bounds::STREAM_CONSUMER_RECEIPT_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let receipt = r.blob(bounds::STREAM_CONSUMER_RECEIPT_BYTES_MAX, false)?;
+        Ok(Self { receipt, _extensible: () })
+    }
+}
+
 /// Records have become readable.
 /// Rules: S-50, S-51.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -2970,6 +3079,42 @@ impl Request for StreamSetRetentionRequest {
 
 impl Operation for StreamSetRetentionRequest {
     type Reply = StreamSetRetentionReply;
+}
+
+impl Request for StreamWatchConsumerRequest {
+    const TYPE: u16 = 621;
+    const NAME: &str = "stream.watch_consumer";
+    const DOMAIN: &str = "stream";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.selector
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_selector(&routes::STREAM, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::CONSUMER_WATCH
+    }
+
+    fn wait(&self) -> std::time::Duration {
+        crate::core::options::time(u64::from(self.wait), 1000)
+    }
+
+    fn with_wait(&self, rest: std::time::Duration) -> Option<Box<Self>> {
+        let rest = crate::core::method::encode_rest(rest, 1000, 0)?;
+        Some(Box::new(Self { wait: rest, ..self.clone() }))
+    }
+}
+
+impl Operation for StreamWatchConsumerRequest {
+    type Reply = StreamWatchConsumerReply;
 }
 
 impl Subscribe for StreamSubscribeRequest {

@@ -939,6 +939,15 @@ export const streamConsumerFamilyBytesMax = 33554432;
 /** Bytes of jobs, per one write of a consumer; a family has about four in flight. */
 export const streamConsumerJobsBytesMax = 1048576;
 
+/** S, per 621. */
+export const streamConsumerWaitSecsMax = 300;
+
+/** Bytes, per 621. */
+export const streamConsumerReceiptBytesMax = 64;
+
+/** Parked WATCH_CONSUMER requests, per session. */
+export const streamConsumerWatchesPerSessionMax = 10000;
+
 /** S, per 620. */
 export const streamRetentionAgeSecsMax = 3153600000;
 

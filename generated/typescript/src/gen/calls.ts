@@ -121,6 +121,10 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   if (name === 'stream.set_retention') {
     return showStreamRetention(await $stream(client).setRetention(v['route'] as string, { ...(Object.hasOwn(v, 'max_age') ? { maxAgeMs: Number(v['max_age']) } : {}), ...(Object.hasOwn(v, 'max_bytes') ? { maxBytes: BigInt(String(v['max_bytes'])) } : {}), signal }));
   }
+  if (name === 'stream.watch_consumer') {
+    const r = await $stream(client).watchConsumer(v['queue'] as string, v['selector'] as string, Number(v['wait']), { ...(Object.hasOwn(v, 'order') ? { order: v['order'] as StreamConsumerOrder } : {}), ...(Object.hasOwn(v, 'types') ? { types: (v['types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'except_types') ? { exceptTypes: (v['except_types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'type_prefix') ? { typePrefix: v['type_prefix'] as string } : {}), ...(Object.hasOwn(v, 'window') ? { window: Number(v['window']) } : {}), ...(Object.hasOwn(v, 'start') ? { start: v['start'] as StreamConsumerStart } : {}), ...(Object.hasOwn(v, 'since') ? { since: new Date(Number(v['since'])) } : {}), ...(Object.hasOwn(v, 'receipt') ? { receipt: new TextEncoder().encode(String(v['receipt'])) } : {}), signal });
+    return new TextDecoder().decode(r);
+  }
   if (name === 'schedule.create') {
     await $schedule(client).create(parseScheduleEntry(v['entry'] as Values), { signal });
     return null;

@@ -129,6 +129,7 @@ import {
   streamSubscribe,
   streamUnsubscribe,
   streamUpdateConsumer,
+  streamWatchConsumer,
 } from './stream.js';
 
 /** A record that travels in one direction: up to the broker or down to a client. */
@@ -315,6 +316,8 @@ export const messages: readonly RecordCodec[] = [
   { name: 'stream.consumer_info', type: 619, dir: 'down', form: 'reply', codec: streamConsumerInfo.reply },
   { name: 'stream.set_retention', type: 620, dir: 'up', form: 'request', codec: streamSetRetention.request },
   { name: 'stream.set_retention', type: 620, dir: 'down', form: 'reply', codec: streamSetRetention.reply },
+  { name: 'stream.watch_consumer', type: 621, dir: 'up', form: 'request', codec: streamWatchConsumer.request },
+  { name: 'stream.watch_consumer', type: 621, dir: 'down', form: 'reply', codec: streamWatchConsumer.reply },
   { name: 'stream.notify', type: 609, dir: 'down', form: 'push', codec: streamNotify },
   { name: 'schedule.create', type: 700, dir: 'up', form: 'request', codec: scheduleCreate.request },
   { name: 'schedule.create', type: 700, dir: 'down', form: 'reply', codec: scheduleCreate.reply },

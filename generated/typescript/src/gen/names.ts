@@ -130,6 +130,7 @@ export type OperationName =
   | 'stream.delete_consumer'
   | 'stream.consumer_info'
   | 'stream.set_retention'
+  | 'stream.watch_consumer'
   | 'schedule.create'
   | 'schedule.cancel'
   | 'schedule.create_many'

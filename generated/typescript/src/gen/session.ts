@@ -80,6 +80,8 @@ export const Capability = {
    * cancels a running job.
    */
   jobEndings: 8589934592n,
+  /** WATCH_CONSUMER, and the passed streams in CONSUMER_INFO. */
+  consumerWatch: 17179869184n,
 };
 
 export type { Refusal } from '../base/codec.js';

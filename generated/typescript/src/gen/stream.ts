@@ -11,6 +11,7 @@ import {
   replyValueMax,
   routeBytesMax,
   streamAppendRecordsMax,
+  streamConsumerReceiptBytesMax,
   streamConsumerWindowMax,
   streamDiscriminatorBytesMax,
   streamFilterBytesMax,
@@ -2134,6 +2135,113 @@ function readStreamSetRetentionReply(r: Reader): StreamSetRetentionReply {
 }
 
 /**
+ * Wait until a consumer is deleted, and create it again if the broker has other data.
+ * Rules: S-96.
+ */
+export interface StreamWatchConsumerRequest {
+  /** The route of the queue, which also names the consumer; at most route_bytes_max bytes. */
+  readonly queue: string;
+  /** The streams; at most route_bytes_max bytes. */
+  readonly selector: string;
+  /** Whether the jobs of each stream run one at a time, in order. */
+  readonly order?: StreamConsumerOrder | undefined;
+  /**
+   * Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+   * stream_filter_bytes_max bytes.
+   */
+  readonly types?: readonly string[] | undefined;
+  /**
+   * Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+   * stream_filter_bytes_max bytes.
+   */
+  readonly exceptTypes?: readonly string[] | undefined;
+  /** Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes. */
+  readonly typePrefix?: string | undefined;
+  /** The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max. */
+  readonly window?: number | undefined;
+  /** Whether to begin with the oldest record that is kept, or after the latest one. */
+  readonly start?: StreamConsumerStart | undefined;
+  /** Begin with the first record that was stored at or after this time, instead of start. */
+  readonly since?: bigint | undefined;
+  /** How long to wait; in seconds, more than stream_consumer_wait_secs_max counts as that. */
+  readonly wait: bigint;
+  /**
+   * What the previous call returned. Without it, the call returns at once; at most stream_consumer_receipt_bytes_max
+   * bytes.
+   */
+  readonly receipt?: Uint8Array | undefined;
+}
+
+function writeStreamWatchConsumerRequest(w: Writer, v: StreamWatchConsumerRequest): void {
+  w.field('queue', 'route_bytes_max').text(v.queue, routeBytesMax);
+  w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
+  if (w.flag(v.order)) {
+    w.field('order').u8(w.known(v.order, StreamConsumerOrder));
+  }
+  if (w.flag(v.types)) {
+    w.field('types', 'stream_filter_values_max', 'stream_filter_bytes_max');
+    w.u32(v.types.length);
+    w.list(v.types, streamFilterValuesMax, streamFilterBytesMax, (w, v) => w.field('types', 'stream_filter_bytes_max').text(v, streamFilterBytesMax));
+  }
+  if (w.flag(v.exceptTypes)) {
+    w.field('except_types', 'stream_filter_clauses_max', 'stream_filter_bytes_max');
+    w.u32(v.exceptTypes.length);
+    w.list(v.exceptTypes, streamFilterClausesMax, streamFilterBytesMax, (w, v) => w.field('except_types', 'stream_filter_bytes_max').text(v, streamFilterBytesMax));
+  }
+  if (w.flag(v.typePrefix)) {
+    w.field('type_prefix', 'stream_discriminator_bytes_max').text(v.typePrefix, streamDiscriminatorBytesMax);
+  }
+  if (w.flag(v.window)) {
+    w.field('window', 'stream_consumer_window_max').u32(w.range(v.window, 1, streamConsumerWindowMax));
+  }
+  if (w.flag(v.start)) {
+    w.field('start').u8(w.known(v.start, StreamConsumerStart));
+  }
+  if (w.flag(v.since)) {
+    w.field('since').u64(v.since);
+  }
+  w.field('wait', 'stream_consumer_wait_secs_max').u64(v.wait);
+  if (w.flag(v.receipt)) {
+    w.field('receipt', 'stream_consumer_receipt_bytes_max').bytes(v.receipt, streamConsumerReceiptBytesMax);
+  }
+}
+
+function readStreamWatchConsumerRequest(r: Reader): StreamWatchConsumerRequest {
+  const $queue = r.text(routeBytesMax);
+  const $selector = r.route(routeBytesMax);
+  const $order = r.bool() ? r.known(r.u8(), StreamConsumerOrder) : undefined;
+  const $types = r.bool() ? r.list(r.u32(), 4, streamFilterValuesMax, streamFilterBytesMax, (r) => r.text(streamFilterBytesMax)) : undefined;
+  const $exceptTypes = r.bool() ? r.list(r.u32(), 4, streamFilterClausesMax, streamFilterBytesMax, (r) => r.text(streamFilterBytesMax)) : undefined;
+  const $typePrefix = r.bool() ? r.text(streamDiscriminatorBytesMax) : undefined;
+  const $window = r.bool() ? r.range(r.u32(), 1, streamConsumerWindowMax) : undefined;
+  const $start = r.bool() ? r.known(r.u8(), StreamConsumerStart) : undefined;
+  const $since = r.bool() ? r.u64() : undefined;
+  const $wait = r.u64();
+  const $receipt = r.bool() ? r.bytes(streamConsumerReceiptBytesMax) : undefined;
+  return { queue: $queue, selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, start: $start, since: $since, wait: $wait, receipt: $receipt };
+}
+
+/**
+ * Wait until a consumer is deleted, and create it again if the broker has other data.
+ * Rules: S-96.
+ */
+export interface StreamWatchConsumerReply {
+  /** Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes. */
+  readonly receipt: Uint8Array;
+}
+
+function writeStreamWatchConsumerReply(w: Writer, v: StreamWatchConsumerReply): void {
+  w.u8(0);
+  w.field('receipt', 'stream_consumer_receipt_bytes_max').bytes(v.receipt, streamConsumerReceiptBytesMax);
+}
+
+function readStreamWatchConsumerReply(r: Reader): StreamWatchConsumerReply {
+  r.constant(r.u8(), 0);
+  const $receipt = r.bytes(streamConsumerReceiptBytesMax);
+  return { receipt: $receipt };
+}
+
+/**
  * Records have become readable.
  * Rules: S-50, S-51.
  */
@@ -2524,6 +2632,27 @@ export const streamSetRetention: Operation<StreamSetRetentionRequest, StreamSetR
   needs: () => Capability.streamControl,
   request: /* @__PURE__ */ codec(writeStreamSetRetentionRequest, readStreamSetRetentionRequest),
   reply: /* @__PURE__ */ codec(writeStreamSetRetentionReply, readStreamSetRetentionReply),
+};
+
+/**
+ * Wait until a consumer is deleted, and create it again if the broker has other data.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+ * stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+ * request.cancelled, storage.corrupt.
+ * Rules: S-96.
+ */
+export const streamWatchConsumer: Operation<StreamWatchConsumerRequest, StreamWatchConsumerReply> = {
+  name: 'stream.watch_consumer',
+  domain: 'stream',
+  type: 621,
+  readOnly: false,
+  waitsForData: true,
+  subject: (request) => request.selector,
+  check: ($text) => void parseSelector(streamRoutes, $text),
+  needs: () => Capability.consumerWatch,
+  waitMs: ($request) => Number($request.wait) * 1000,
+  request: /* @__PURE__ */ codec(writeStreamWatchConsumerRequest, readStreamWatchConsumerRequest),
+  reply: /* @__PURE__ */ codec(writeStreamWatchConsumerReply, readStreamWatchConsumerReply),
 };
 
 /** Makes and ends the registrations of the domain. */

@@ -2,8 +2,8 @@
 
 import { stringifiable } from '../base/stringify.js';
 import type { Engine } from '../core/engine.js';
-import { ask, decodeWord, encodeInstant, encodeSeconds, encodeWord, unlessZero } from '../core/method.js';
-import type { CallOptions } from '../core/options.js';
+import { ask, copyOf, decodeWord, encodeInstant, encodeSeconds, encodeWord, unlessZero } from '../core/method.js';
+import { type CallOptions, units } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
 import { streamRetentionAgeSecsMax } from './bounds.js';
 import {
@@ -18,6 +18,7 @@ import {
   type StreamSetRetentionReply as Wire_StreamSetRetentionReply,
   type StreamSetRetentionRequest,
   type StreamUpdateConsumerRequest,
+  type StreamWatchConsumerRequest,
   streamConsumerInfo,
   streamCreateConsumer,
   streamDelete,
@@ -26,6 +27,7 @@ import {
   streamSeekConsumer,
   streamSetRetention,
   streamUpdateConsumer,
+  streamWatchConsumer,
 } from './stream.js';
 
 /** The result of stream.locate. */
@@ -241,6 +243,44 @@ export interface StreamSetRetentionOptions extends CallOptions {
   readonly maxBytes?: bigint | undefined;
 }
 
+/** The options of stream.watch_consumer. */
+export interface StreamWatchConsumerOptions extends CallOptions {
+  /** Whether the jobs of each stream run one at a time, in order. The default is stream. */
+  readonly order?: StreamConsumerOrder | undefined;
+  /**
+   * Only records whose discriminator is one of these make a job. It holds at most 256 items (stream_filter_values_max).
+   * The default is empty.
+   */
+  readonly types?: readonly string[] | undefined;
+  /**
+   * Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+   * default is empty.
+   */
+  readonly exceptTypes?: readonly string[] | undefined;
+  /**
+   * Only records whose discriminator starts with this make a job. The limit is 512 bytes
+   * (stream_discriminator_bytes_max). The default is empty.
+   */
+  readonly typePrefix?: string | undefined;
+  /**
+   * The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+   * (stream_consumer_window_max). The default is 10000, and zero selects it.
+   */
+  readonly window?: number | undefined;
+  /** Whether to begin with the oldest record that is kept, or after the latest one. The default is first. */
+  readonly start?: StreamConsumerStart | undefined;
+  /**
+   * Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+   * milliseconds. The default is unset.
+   */
+  readonly since?: Date | undefined;
+  /**
+   * What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+   * (stream_consumer_receipt_bytes_max). The default is empty.
+   */
+  readonly receipt?: Uint8Array | string | undefined;
+}
+
 /** The generated methods of the stream client. */
 export class StreamMethods {
   readonly #engine: Engine;
@@ -399,5 +439,38 @@ export class StreamMethods {
       maxBytes: options.maxBytes === undefined ? undefined : options.maxBytes,
     });
     return decodeStreamRetention(await ask(this.#engine, streamSetRetention, route, $request, options.signal));
+  }
+
+  /**
+   * Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
+   * once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates the
+   * consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
+   * creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
+   * conn.unsupported if the broker lacks the capability consumer_watch.
+   * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+   * stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+   * request.cancelled, storage.corrupt.
+   * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+   * selector: The streams.
+   * waitMs: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most 300
+   * s (stream_consumer_wait_secs_max).
+   */
+  async watchConsumer(queue: string, selector: string, waitMs: number, options: StreamWatchConsumerOptions = {}): Promise<Uint8Array> {
+    checkOptions(options, ['order', 'types', 'exceptTypes', 'typePrefix', 'window', 'start', 'since', 'receipt', 'signal'], this.#engine);
+    const $request = (): StreamWatchConsumerRequest => ({
+      queue: queue,
+      selector: selector,
+      wait: BigInt(units('waitMs', waitMs, 1000)),
+      order: options.order === undefined ? undefined : encodeWord('order', options.order, numbersOfStreamConsumerOrder),
+      types: options.types === undefined ? undefined : unlessZero(options.types.map((one) => one)),
+      exceptTypes: options.exceptTypes === undefined ? undefined : unlessZero(options.exceptTypes.map((one) => one)),
+      typePrefix: options.typePrefix === undefined ? undefined : unlessZero(options.typePrefix),
+      window: options.window === undefined ? undefined : unlessZero(options.window),
+      start: options.start === undefined ? undefined : encodeWord('start', options.start, numbersOfStreamConsumerStart),
+      since: options.since === undefined ? undefined : encodeInstant('since', options.since),
+      receipt: options.receipt === undefined ? undefined : unlessZero(copyOf(options.receipt, 'receipt')),
+    });
+    const $r = await ask(this.#engine, streamWatchConsumer, selector, $request, options.signal);
+    return $r.receipt;
   }
 }

@@ -948,6 +948,15 @@ internal static class Bounds
     /// <summary>Bytes of jobs, per one write of a consumer; a family has about four in flight.</summary>
     public const int StreamConsumerJobsBytesMax = 1048576;
 
+    /// <summary>S, per 621.</summary>
+    public const int StreamConsumerWaitSecsMax = 300;
+
+    /// <summary>Bytes, per 621.</summary>
+    public const int StreamConsumerReceiptBytesMax = 64;
+
+    /// <summary>Parked WATCH_CONSUMER requests, per session.</summary>
+    public const int StreamConsumerWatchesPerSessionMax = 10000;
+
     /// <summary>S, per 620.</summary>
     public const long StreamRetentionAgeSecsMax = 3153600000;
 

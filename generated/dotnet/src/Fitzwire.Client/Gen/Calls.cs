@@ -122,6 +122,11 @@ public static partial class Methods
         {
             return Show(await client.Stream.SetRetentionAsync(Parse<string>(v["route"]!), new StreamSetRetentionOptions { MaxAge = v["max_age"] is { } _someMaxAge ? Units.Time(Parse<ulong>(_someMaxAge), 1) : default(TimeSpan?), MaxBytes = v["max_bytes"] is { } _someMaxBytes ? Parse<ulong>(_someMaxBytes) : default(ulong?) }, cancellationToken).ConfigureAwait(false));
         }
+        if (name == "stream.watch_consumer")
+        {
+            var r = await client.Stream.WatchConsumerAsync(Parse<string>(v["queue"]!), Parse<string>(v["selector"]!), Units.Time(Parse<ulong>(v["wait"]!), 1), new StreamWatchConsumerOptions { Order = v["order"] is { } _someOrder ? ParseWord(WordsOfStreamConsumerOrder, _someOrder) : default(StreamConsumerOrder?), Types = v["types"] is { } _someTypes ? _someTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ExceptTypes = v["except_types"] is { } _someExceptTypes ? _someExceptTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], TypePrefix = v["type_prefix"] is { } _someTypePrefix ? Parse<string>(_someTypePrefix) : "", Window = v["window"] is { } _someWindow ? Parse<uint>(_someWindow) : default(uint), Start = v["start"] is { } _someStart ? ParseWord(WordsOfStreamConsumerStart, _someStart) : default(StreamConsumerStart?), Since = v["since"] is { } _someSince ? Conversions.Instant(Parse<ulong>(_someSince)) : default(DateTimeOffset?), Receipt = v["receipt"] is { } _someReceipt ? ParseBytes(_someReceipt) : default(ReadOnlyMemory<byte>) }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
         if (name == "schedule.create")
         {
             await client.Schedule.CreateAsync(ParseScheduleEntry(v["entry"]!), cancellationToken).ConfigureAwait(false);

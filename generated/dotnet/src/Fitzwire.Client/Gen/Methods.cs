@@ -1788,6 +1788,96 @@ public partial class StreamClient
     }
 }
 
+/// <summary>The options of stream.watch_consumer.</summary>
+public sealed record StreamWatchConsumerOptions
+{
+    /// <summary>Whether the jobs of each stream run one at a time, in order. The default is stream.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> Types { get; init; } = [];
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    /// </summary>
+    public string TypePrefix { get; init; } = "";
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    /// </summary>
+    public uint Window { get; init; }
+
+    /// <summary>
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    /// </summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    /// </summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>
+    /// What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+    /// (stream_consumer_receipt_bytes_max). The default is empty.
+    /// </summary>
+    public ReadOnlyMemory<byte> Receipt { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Waits while a consumer exists, and returns a receipt for the next call. It fails with stream.consumer_not_found
+    /// once the consumer is deleted. If the broker's data was replaced since the receipt, as by a restore, it creates
+    /// the consumer again and returns at once. Consuming a stream does this automatically. It needs the same access as
+    /// creating the consumer. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
+    /// with conn.unsupported if the broker lacks the capability consumer_watch.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
+    /// stream.backend_error, request.cancelled, storage.corrupt.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="selector">The streams.</param>
+    /// <param name="wait">How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most 300 s (stream_consumer_wait_secs_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<ReadOnlyMemory<byte>> WatchConsumerAsync(string queue, string selector, TimeSpan wait, StreamWatchConsumerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamWatchConsumerRequest Request() => Failures.Before("stream.watch_consumer", selector, () =>
+        {
+            return new Wire.StreamWatchConsumerRequest
+            {
+                Queue = queue,
+                Selector = selector,
+                Wait = Units.Of<ulong>("wait", wait, 1000),
+                Order = options.Order is { } _someOrder ? (Wire.StreamConsumerOrder)Conversions.Defined("Order", _someOrder) : null,
+                Types = Conversions.UnlessEmpty(options.Types.Select(item => item).ToArray()),
+                ExceptTypes = Conversions.UnlessEmpty(options.ExceptTypes.Select(item => item).ToArray()),
+                TypePrefix = Conversions.UnlessEmpty(options.TypePrefix),
+                Window = Conversions.UnlessZero(options.Window),
+                Start = options.Start is { } _someStart ? (Wire.StreamConsumerStart)Conversions.Defined("Start", _someStart) : null,
+                Since = options.Since is { } _someSince ? Conversions.UnixMs("Since", _someSince) : null,
+                Receipt = Conversions.UnlessEmpty(options.Receipt.ToArray()),
+            };
+        });
+        Wire.StreamWatchConsumerReply _reply = await Engine.AskAsync(Wire.Operations.StreamWatchConsumer, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return new ReadOnlyMemory<byte>(_reply.Receipt);
+    }
+}
+
 public partial class ScheduleClient
 {
     /// <summary>

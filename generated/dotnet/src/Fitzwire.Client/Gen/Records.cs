@@ -181,6 +181,8 @@ internal static class Records
         RecordCodec.Of("stream.consumer_info", 619, true, true, Operations.StreamConsumerInfo.Reply),
         RecordCodec.Of("stream.set_retention", 620, false, false, Operations.StreamSetRetention.Request),
         RecordCodec.Of("stream.set_retention", 620, true, true, Operations.StreamSetRetention.Reply),
+        RecordCodec.Of("stream.watch_consumer", 621, false, false, Operations.StreamWatchConsumer.Request),
+        RecordCodec.Of("stream.watch_consumer", 621, true, true, Operations.StreamWatchConsumer.Reply),
         RecordCodec.Of("stream.notify", 609, true, false, Messages.StreamNotify),
         RecordCodec.Of("schedule.create", 700, false, false, Operations.ScheduleCreate.Request),
         RecordCodec.Of("schedule.create", 700, true, true, Operations.ScheduleCreate.Reply),

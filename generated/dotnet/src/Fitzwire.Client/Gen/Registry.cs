@@ -119,6 +119,7 @@ internal static class Registry
         618 => RecordClass.Request,
         619 => RecordClass.Request,
         620 => RecordClass.Request,
+        621 => RecordClass.Request,
         700 => RecordClass.Request,
         701 => RecordClass.Request,
         702 => RecordClass.Request,

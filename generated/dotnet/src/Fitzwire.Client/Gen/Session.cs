@@ -101,12 +101,15 @@ internal enum Capability : ulong
     /// cancels a running job.
     /// </summary>
     JobEndings = 0x200000000,
+
+    /// <summary>WATCH_CONSUMER, and the passed streams in CONSUMER_INFO.</summary>
+    ConsumerWatch = 0x400000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x3ffff000f;
+    public const Capability Announced = (Capability)0x7ffff000f;
 }
 
 internal static class Refusals

@@ -2812,6 +2812,155 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Wait until a consumer is deleted, and create it again if the broker has other data.
+/// Rules: S-96.
+/// </summary>
+internal sealed record StreamWatchConsumerRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+
+    /// <summary>The streams; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Whether the jobs of each stream run one at a time, in order.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? Types { get; init; }
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? ExceptTypes { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// </summary>
+    public string? TypePrefix { get; init; }
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
+    /// </summary>
+    public uint? Window { get; init; }
+
+    /// <summary>Whether to begin with the oldest record that is kept, or after the latest one.</summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>Begin with the first record that was stored at or after this time, instead of start.</summary>
+    public ulong? Since { get; init; }
+
+    /// <summary>How long to wait; in seconds, more than stream_consumer_wait_secs_max counts as that.</summary>
+    public required ulong Wait { get; init; }
+
+    /// <summary>
+    /// What the previous call returned. Without it, the call returns at once; at most stream_consumer_receipt_bytes_max
+    /// bytes.
+    /// </summary>
+    public byte[]? Receipt { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamWatchConsumerRequest(Writer w, StreamWatchConsumerRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Flag(v.Order is not null);
+        if (v.Order is { } _order)
+        {
+            w.Field("order", "").U8((byte)w.Known(_order));
+        }
+        w.Flag(v.Types is not null);
+        if (v.Types is { } _types)
+        {
+            w.Field("types", "stream_filter_values_max", "stream_filter_bytes_max");
+            w.U32((uint)_types.Count);
+            w.List(_types, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.ExceptTypes is not null);
+        if (v.ExceptTypes is { } _exceptTypes)
+        {
+            w.Field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max");
+            w.U32((uint)_exceptTypes.Count);
+            w.List(_exceptTypes, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("except_types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.TypePrefix is not null);
+        if (v.TypePrefix is { } _typePrefix)
+        {
+            w.Field("type_prefix", "stream_discriminator_bytes_max").Text(_typePrefix, Bounds.StreamDiscriminatorBytesMax);
+        }
+        w.Flag(v.Window is not null);
+        if (v.Window is { } _window)
+        {
+            w.Field("window", "stream_consumer_window_max").U32(w.Within(_window, 1, Bounds.StreamConsumerWindowMax));
+        }
+        w.Flag(v.Start is not null);
+        if (v.Start is { } _start)
+        {
+            w.Field("start", "").U8((byte)w.Known(_start));
+        }
+        w.Flag(v.Since is not null);
+        if (v.Since is { } _since)
+        {
+            w.Field("since", "").U64(_since);
+        }
+        w.Field("wait", "stream_consumer_wait_secs_max").U64(v.Wait);
+        w.Flag(v.Receipt is not null);
+        if (v.Receipt is { } _receipt)
+        {
+            w.Field("receipt", "stream_consumer_receipt_bytes_max").Blob(_receipt, Bounds.StreamConsumerReceiptBytesMax);
+        }
+    }
+
+    public static StreamWatchConsumerRequest ReadStreamWatchConsumerRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        string _selector = r.Route(Bounds.RouteBytesMax);
+        StreamConsumerOrder? _order = r.Flag() ? r.Known((StreamConsumerOrder)r.U8()) : null;
+        IReadOnlyList<string>? _types = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        IReadOnlyList<string>? _exceptTypes = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        string? _typePrefix = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
+        uint? _window = r.Flag() ? r.Within(r.U32(), 1, Bounds.StreamConsumerWindowMax) : null;
+        StreamConsumerStart? _start = r.Flag() ? r.Known((StreamConsumerStart)r.U8()) : null;
+        ulong? _since = r.Flag() ? r.U64() : null;
+        ulong _wait = r.U64();
+        byte[]? _receipt = r.Flag() ? r.Blob(Bounds.StreamConsumerReceiptBytesMax) : null;
+        return new() { Queue = _queue, Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window, Start = _start, Since = _since, Wait = _wait, Receipt = _receipt };
+    }
+}
+
+/// <summary>
+/// Wait until a consumer is deleted, and create it again if the broker has other data.
+/// Rules: S-96.
+/// </summary>
+internal sealed record StreamWatchConsumerReply
+{
+    /// <summary>Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes.</summary>
+    public required byte[] Receipt { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamWatchConsumerReply(Writer w, StreamWatchConsumerReply v)
+    {
+        w.U8(0);
+        w.Field("receipt", "stream_consumer_receipt_bytes_max").Blob(v.Receipt, Bounds.StreamConsumerReceiptBytesMax);
+    }
+
+    public static StreamWatchConsumerReply ReadStreamWatchConsumerReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        byte[] _receipt = r.Blob(Bounds.StreamConsumerReceiptBytesMax);
+        return new() { Receipt = _receipt };
+    }
+}
+
+/// <summary>
 /// Records have become readable.
 /// Rules: S-50, S-51.
 /// </summary>
@@ -3238,6 +3387,30 @@ internal static partial class Operations
         Needs = request => Capability.StreamControl,
         Request = new(Codecs.WriteStreamSetRetentionRequest, Codecs.ReadStreamSetRetentionRequest),
         Reply = new(Codecs.WriteStreamSetRetentionReply, Codecs.ReadStreamSetRetentionReply),
+    };
+
+    /// <summary>
+    /// Wait until a consumer is deleted, and create it again if the broker has other data.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
+    /// stream.backend_error, request.cancelled, storage.corrupt.
+    /// Rules: S-96.
+    /// </summary>
+    public static readonly Operation<StreamWatchConsumerRequest, StreamWatchConsumerReply> StreamWatchConsumer = new()
+    {
+        Name = "stream.watch_consumer",
+        Domain = "stream",
+        Type = 621,
+        ReadOnly = false,
+        WaitsForData = true,
+        Subject = request => request.Selector,
+        Check = text => Routes.Stream.ParseSelector(text),
+        Needs = request => Capability.ConsumerWatch,
+        Parks = true,
+        Wait = request => Units.Time(request.Wait, 1000),
+        Shorten = (request, rest) => request with { Wait = Units.Ceiling<ulong>(rest, 1000, least: 0) },
+        Request = new(Codecs.WriteStreamWatchConsumerRequest, Codecs.ReadStreamWatchConsumerRequest),
+        Reply = new(Codecs.WriteStreamWatchConsumerReply, Codecs.ReadStreamWatchConsumerReply),
     };
 }
 

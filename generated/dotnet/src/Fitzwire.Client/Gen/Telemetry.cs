@@ -222,6 +222,9 @@ public static class FitzTelemetry
     /// <summary>Change the limits of a stream's retention that are given.</summary>
     public const string StreamSetRetentionOperation = "stream.set_retention";
 
+    /// <summary>Wait until a consumer is deleted, and create it again if the broker has other data.</summary>
+    public const string StreamWatchConsumerOperation = "stream.watch_consumer";
+
     /// <summary>Store a definition, in place of one with the same route.</summary>
     public const string ScheduleCreateOperation = "schedule.create";
 

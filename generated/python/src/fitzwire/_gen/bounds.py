@@ -943,6 +943,15 @@ STREAM_CONSUMER_FAMILY_BYTES_MAX: Final = 33554432
 STREAM_CONSUMER_JOBS_BYTES_MAX: Final = 1048576
 """Bytes of jobs, per one write of a consumer; a family has about four in flight."""
 
+STREAM_CONSUMER_WAIT_SECS_MAX: Final = 300
+"""S, per 621."""
+
+STREAM_CONSUMER_RECEIPT_BYTES_MAX: Final = 64
+"""Bytes, per 621."""
+
+STREAM_CONSUMER_WATCHES_PER_SESSION_MAX: Final = 10000
+"""Parked WATCH_CONSUMER requests, per session."""
+
 STREAM_RETENTION_AGE_SECS_MAX: Final = 3153600000
 """S, per 620."""
 

@@ -584,6 +584,34 @@ async def call_Stream_set_retention(client: Client, v: dict[str, Any]) -> Any:
     return show_stream_retention(await client.stream.set_retention(**given))
 
 
+async def call_Stream_watch_consumer(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    if "selector" in v:
+        given["selector"] = v["selector"]
+    if "wait" in v:
+        given["wait"] = int(v["wait"]) / 1000
+    if "order" in v:
+        given["order"] = v["order"]
+    if "types" in v:
+        given["types"] = [one for one in v["types"]]
+    if "except_types" in v:
+        given["except_types"] = [one for one in v["except_types"]]
+    if "type_prefix" in v:
+        given["type_prefix"] = v["type_prefix"]
+    if "window" in v:
+        given["window"] = int(v["window"])
+    if "start" in v:
+        given["start"] = v["start"]
+    if "since" in v:
+        given["since"] = _decode_instant(int(v["since"]))
+    if "receipt" in v:
+        given["receipt"] = v["receipt"].encode()
+    r = await client.stream.watch_consumer(**given)
+    return r.decode()
+
+
 async def call_Schedule_create(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "entry" in v:
@@ -672,6 +700,7 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "stream.delete_consumer": call_Stream_delete_consumer,
     "stream.consumer_info": call_Stream_consumer_info,
     "stream.set_retention": call_Stream_set_retention,
+    "stream.watch_consumer": call_Stream_watch_consumer,
     "schedule.create": call_Schedule_create,
     "schedule.cancel": call_Schedule_cancel,
     "schedule.create_many": call_Schedule_create_many,

@@ -135,6 +135,7 @@ from .stream import (
     STREAM_SUBSCRIBE,
     STREAM_UNSUBSCRIBE,
     STREAM_UPDATE_CONSUMER,
+    STREAM_WATCH_CONSUMER,
 )
 
 MESSAGES: Final[Sequence[RecordCodec]] = (
@@ -312,6 +313,8 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("stream.consumer_info", 619, "down", "reply", STREAM_CONSUMER_INFO.reply),
     RecordCodec("stream.set_retention", 620, "up", "request", STREAM_SET_RETENTION.request),
     RecordCodec("stream.set_retention", 620, "down", "reply", STREAM_SET_RETENTION.reply),
+    RecordCodec("stream.watch_consumer", 621, "up", "request", STREAM_WATCH_CONSUMER.request),
+    RecordCodec("stream.watch_consumer", 621, "down", "reply", STREAM_WATCH_CONSUMER.reply),
     RecordCodec("stream.notify", 609, "down", "push", STREAM_NOTIFY),
     RecordCodec("schedule.create", 700, "up", "request", SCHEDULE_CREATE.request),
     RecordCodec("schedule.create", 700, "down", "reply", SCHEDULE_CREATE.reply),

@@ -131,6 +131,7 @@ OperationName: TypeAlias = Literal[
     "stream.delete_consumer",
     "stream.consumer_info",
     "stream.set_retention",
+    "stream.watch_consumer",
     "schedule.create",
     "schedule.cancel",
     "schedule.create_many",

@@ -108,6 +108,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     618: "request",
     619: "request",
     620: "request",
+    621: "request",
     700: "request",
     701: "request",
     702: "request",

@@ -86,6 +86,8 @@ class Capability(IntFlag):
     """Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
     cancels a running job.
     """
+    CONSUMER_WATCH = 0x400000000
+    """WATCH_CONSUMER, and the passed streams in CONSUMER_INFO."""
 
 
 CODED_STATUS: Final = 1

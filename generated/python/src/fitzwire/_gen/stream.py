@@ -18,6 +18,7 @@ from .bounds import (
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
     STREAM_APPEND_RECORDS_MAX,
+    STREAM_CONSUMER_RECEIPT_BYTES_MAX,
     STREAM_CONSUMER_WINDOW_MAX,
     STREAM_DISCRIMINATOR_BYTES_MAX,
     STREAM_FILTER_BYTES_MAX,
@@ -2305,6 +2306,124 @@ def read_stream_set_retention_reply(r: Reader) -> StreamSetRetentionReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class StreamWatchConsumerRequest:
+    """Wait until a consumer is deleted, and create it again if the broker has other data.
+    Rules: S-96.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+    selector: str
+    """The streams; at most route_bytes_max bytes."""
+    order: StreamConsumerOrder | None = None
+    """Whether the jobs of each stream run one at a time, in order."""
+    types: tuple[str, ...] | None = None
+    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    except_types: tuple[str, ...] | None = None
+    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    type_prefix: str | None = None
+    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    window: int | None = None
+    """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
+    start: StreamConsumerStart | None = None
+    """Whether to begin with the oldest record that is kept, or after the latest one."""
+    since: int | None = None
+    """Begin with the first record that was stored at or after this time, instead of start."""
+    wait: int
+    """How long to wait; in seconds, more than stream_consumer_wait_secs_max counts as that."""
+    receipt: bytes | None = None
+    """What the previous call returned. Without it, the call returns at once; at most stream_consumer_receipt_bytes_max
+    bytes.
+    """
+
+
+def write_stream_watch_consumer_request(w: Writer, v: StreamWatchConsumerRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.flag(v.order is not None)
+    if v.order is not None:
+        w.field("order", "").u8(w.known(v.order, StreamConsumerOrder))
+    w.flag(v.types is not None)
+    if v.types is not None:
+        w.field("types", "stream_filter_values_max", "stream_filter_bytes_max")
+        w.u32(len(v.types))
+        w.items(v.types, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.except_types is not None)
+    if v.except_types is not None:
+        w.field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max")
+        w.u32(len(v.except_types))
+        w.items(v.except_types, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("except_types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.type_prefix is not None)
+    if v.type_prefix is not None:
+        w.field("type_prefix", "stream_discriminator_bytes_max").text(v.type_prefix, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.flag(v.window is not None)
+    if v.window is not None:
+        w.field("window", "stream_consumer_window_max").u32(w.within(v.window, 1, STREAM_CONSUMER_WINDOW_MAX))
+    w.flag(v.start is not None)
+    if v.start is not None:
+        w.field("start", "").u8(w.known(v.start, StreamConsumerStart))
+    w.flag(v.since is not None)
+    if v.since is not None:
+        w.field("since", "").u64(v.since)
+    w.field("wait", "stream_consumer_wait_secs_max").u64(v.wait)
+    w.flag(v.receipt is not None)
+    if v.receipt is not None:
+        w.field("receipt", "stream_consumer_receipt_bytes_max").blob(v.receipt, STREAM_CONSUMER_RECEIPT_BYTES_MAX)
+
+
+def read_stream_watch_consumer_request(r: Reader) -> StreamWatchConsumerRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _order = r.known(r.u8(), StreamConsumerOrder) if r.flag() else None
+    _types = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _except_types = r.items(r.u32(), 4, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _type_prefix = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    _window = r.within(r.u32(), 1, STREAM_CONSUMER_WINDOW_MAX) if r.flag() else None
+    _start = r.known(r.u8(), StreamConsumerStart) if r.flag() else None
+    _since = r.u64() if r.flag() else None
+    _wait = r.u64()
+    _receipt = r.blob(STREAM_CONSUMER_RECEIPT_BYTES_MAX) if r.flag() else None
+    return StreamWatchConsumerRequest(
+        queue=_queue,
+        selector=_selector,
+        order=_order,
+        types=_types,
+        except_types=_except_types,
+        type_prefix=_type_prefix,
+        window=_window,
+        start=_start,
+        since=_since,
+        wait=_wait,
+        receipt=_receipt,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamWatchConsumerReply:
+    """Wait until a consumer is deleted, and create it again if the broker has other data.
+    Rules: S-96.
+    """
+
+    receipt: bytes
+    """Names the data in which the consumer exists; at most stream_consumer_receipt_bytes_max bytes."""
+
+
+def write_stream_watch_consumer_reply(w: Writer, v: StreamWatchConsumerReply) -> None:
+    w.u8(0)
+    w.field("receipt", "stream_consumer_receipt_bytes_max").blob(v.receipt, STREAM_CONSUMER_RECEIPT_BYTES_MAX)
+
+
+def read_stream_watch_consumer_reply(r: Reader) -> StreamWatchConsumerReply:
+    r.constant(r.u8(), 0)
+    _receipt = r.blob(STREAM_CONSUMER_RECEIPT_BYTES_MAX)
+    return StreamWatchConsumerReply(receipt=_receipt)
+
+
+@dataclass(slots=True, kw_only=True)
 class StreamNotify:
     """Records have become readable.
     Rules: S-50, S-51.
@@ -2674,6 +2793,25 @@ STREAM_SET_RETENTION: Final[Operation[StreamSetRetentionRequest, StreamSetRetent
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
 stream.backend_error, storage.corrupt.
 Rules: S-82.
+"""
+
+STREAM_WATCH_CONSUMER: Final[Operation[StreamWatchConsumerRequest, StreamWatchConsumerReply]] = Operation(
+    name="stream.watch_consumer",
+    domain="stream",
+    type=621,
+    read_only=False,
+    waits_for_data=True,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(STREAM_ROUTES, text),
+    needs=lambda request: Capability.CONSUMER_WATCH,
+    request=Codec(write=write_stream_watch_consumer_request, read=read_stream_watch_consumer_request),
+    reply=Codec(write=write_stream_watch_consumer_reply, read=read_stream_watch_consumer_reply),
+)
+"""Wait until a consumer is deleted, and create it again if the broker has other data.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+request.cancelled, storage.corrupt.
+Rules: S-96.
 """
 
 STREAM_FEED: Final[Feed[StreamSubscribeRequest, StreamSubscribeReply, StreamUnsubscribeRequest]] = Feed(

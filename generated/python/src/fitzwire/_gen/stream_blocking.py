@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from .._base.clock import Seconds
 from .._core.method import Instant
+from .._core.window import Data
 from ..sync._connection import Domain
 from .stream_methods import (
     StreamConsumerInfo,
@@ -136,3 +137,36 @@ class BlockingStreamMethods(Domain):
         max_bytes: The size above which the oldest records are removed. The default is unset.
         """
         return self._connection.run(lambda _client: _client.stream.set_retention(route=route, max_age=max_age, max_bytes=max_bytes))
+
+    def watch_consumer(self, queue: str, selector: str, wait: Seconds | timedelta, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0, start: StreamConsumerStart | None = None, since: Instant | None = None, receipt: Data | None = b"") -> bytes:
+        """Waits while a consumer exists, and returns a receipt for the next call. It fails with
+        stream.consumer_not_found once the consumer is deleted. If the broker's data was replaced since the receipt,
+        as by a restore, it creates the consumer again and returns at once. Consuming a stream does this
+        automatically. It needs the same access as creating the consumer. Its time limit grows by wait, and
+        cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability
+        consumer_watch.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
+        stream.backend_error, request.cancelled, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most
+        300 s (stream_consumer_wait_secs_max).
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        receipt: What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+        (stream_consumer_receipt_bytes_max). The default is empty.
+        """
+        types = self._evaluated(types)
+        except_types = self._evaluated(except_types)
+        return self._connection.run(lambda _client: _client.stream.watch_consumer(queue=queue, selector=selector, wait=wait, order=order, types=types, except_types=except_types, type_prefix=type_prefix, window=window, start=start, since=since, receipt=receipt))

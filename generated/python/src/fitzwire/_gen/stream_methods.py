@@ -18,6 +18,7 @@ from .._core.method import (
     encode_items as _encode_items,
     encode_word as _encode_word,
 )
+from .._core.window import Data, bytes_of as _bytes_of
 from .stream import (
     STREAM_CONSUMER_INFO,
     STREAM_CREATE_CONSUMER,
@@ -27,6 +28,7 @@ from .stream import (
     STREAM_SEEK_CONSUMER,
     STREAM_SET_RETENTION,
     STREAM_UPDATE_CONSUMER,
+    STREAM_WATCH_CONSUMER,
     StreamConsumerInfoReply as WireStreamConsumerInfoReply,
     StreamConsumerInfoRequest as WireStreamConsumerInfoRequest,
     StreamConsumerOrder as WireStreamConsumerOrder,
@@ -40,6 +42,7 @@ from .stream import (
     StreamSetRetentionReply as WireStreamSetRetentionReply,
     StreamSetRetentionRequest as WireStreamSetRetentionRequest,
     StreamUpdateConsumerRequest as WireStreamUpdateConsumerRequest,
+    StreamWatchConsumerRequest as WireStreamWatchConsumerRequest,
 )
 
 if TYPE_CHECKING:
@@ -330,3 +333,49 @@ class StreamMethods:
                 max_bytes=max_bytes,
             )
         return _stream_retention_decode(await self._engine.ask(STREAM_SET_RETENTION, _request))
+
+    async def watch_consumer(self, queue: str, selector: str, wait: Seconds | timedelta, *, order: StreamConsumerOrder | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0, start: StreamConsumerStart | None = None, since: Instant | None = None, receipt: Data | None = b"") -> bytes:
+        """Waits while a consumer exists, and returns a receipt for the next call. It fails with
+        stream.consumer_not_found once the consumer is deleted. If the broker's data was replaced since the receipt,
+        as by a restore, it creates the consumer again and returns at once. Consuming a stream does this
+        automatically. It needs the same access as creating the consumer. Its time limit grows by wait, and
+        cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability
+        consumer_watch.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload,
+        stream.backend_error, request.cancelled, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        wait: How long to wait. It is a whole number of seconds and is never rounded. The broker lowers it to at most
+        300 s (stream_consumer_wait_secs_max).
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        receipt: What the previous call returned. Without it, the call returns at once. The limit is 64 bytes
+        (stream_consumer_receipt_bytes_max). The default is empty.
+        """
+        with _naming(STREAM_WATCH_CONSUMER, selector):
+            _request = WireStreamWatchConsumerRequest(
+                queue=queue,
+                selector=selector,
+                wait=_encode_duration("wait", wait, 1000),
+                order=None if order is None else _encode_word("order", order, WireStreamConsumerOrder),
+                types=tuple(_one for _one in _encode_items("types", (() if types is None else types))) or None,
+                except_types=tuple(_one for _one in _encode_items("except_types", (() if except_types is None else except_types))) or None,
+                type_prefix=type_prefix or None,
+                window=window or None,
+                start=None if start is None else _encode_word("start", start, WireStreamConsumerStart),
+                since=None if since is None else _encode_instant("since", since),
+                receipt=_bytes_of((b"" if receipt is None else receipt), "receipt") or None,
+            )
+        _reply = await self._engine.ask(STREAM_WATCH_CONSUMER, _request, wait=_request.wait)
+        return _reply.receipt

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from .._base.clock import Seconds
 from .._base.failures import naming
@@ -20,6 +20,7 @@ from .._core.session import check
 from .._durable.records import StreamEntry
 from .._durable.writing import resend_idempotent
 from .._gen import stream as wire
+from .._gen.bounds import STREAM_CONSUMER_WAIT_SECS_MAX
 from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
 from .._gen.queue import QUEUE_ENQUEUE
 from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart, StreamMethods
@@ -28,6 +29,7 @@ from .._queue.consumer import QueueConsumer, QueueHandler
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import payloads_of
 from .append import append
+from .consumer_watch import start_watch
 from .reader import Reading, StreamReader, StreamRecord, last_record, with_payloads
 
 # Both are about one log. The wire would also take a pattern, and answer nothing.
@@ -209,6 +211,9 @@ class StreamClient(StreamMethods):
         Closing the result leaves the stream consumer and its position in the broker. For other options, call
         `create_consumer` and `QueueClient.consume` yourself.
 
+        If the broker's data is replaced, as by a restore, the stream consumer is created again. If it is deleted, the
+        result stops with `stream.consumer_not_found`.
+
         A message has its record's body, attachment and headers. The broker adds the headers `fitz-stream` (the route),
         `fitz-offset`, `fitz-time` and, if the record has them, `fitz-type` and `fitz-metadata` (base64). Metadata above
         2 KiB is replaced by `fitz-metadata-size`.
@@ -229,20 +234,17 @@ class StreamClient(StreamMethods):
             with naming(wire.STREAM_CREATE_CONSUMER, selector):
                 check(QUEUE_ENQUEUE, queue)
                 consumer_terms(queue, handler, concurrency, reservation, prefetch, timeout)
-                create = partial(
-                    self.create_consumer,
-                    queue,
-                    selector,
-                    order=order,
-                    start=start,
-                    since=since,
-                    types=tuple(encode_items("types", types)),
-                    except_types=tuple(encode_items("except_types", except_types)),
-                    type_prefix=type_prefix,
-                    window=window,
-                )
-                await resend_idempotent(self._engine, create)
-            return await QueueClient(self._engine).consume(
+                definition: dict[str, Any] = {
+                    "order": order,
+                    "start": start,
+                    "since": since,
+                    "types": tuple(encode_items("types", types)),
+                    "except_types": tuple(encode_items("except_types", except_types)),
+                    "type_prefix": type_prefix,
+                    "window": window,
+                }
+                await resend_idempotent(self._engine, partial(self.create_consumer, queue, selector, **definition))
+            consumer = await QueueClient(self._engine).consume(
                 queue,
                 handler,
                 concurrency=concurrency,
@@ -251,6 +253,9 @@ class StreamClient(StreamMethods):
                 timeout=timeout,
                 attachments=True,
             )
+            watch = partial(self.watch_consumer, queue, selector, STREAM_CONSUMER_WAIT_SECS_MAX, **definition)
+            start_watch(consumer, lambda receipt: watch(receipt=receipt))
+            return consumer
 
         return Opening(begin())
 

@@ -98,6 +98,8 @@ class Consumer:
         self._asked = 0  # by the TAKE in flight
         self._wake = asyncio.Event()
         self._takers: set[asyncio.Task[None]] = set()  # the current one, and cancelled ones until they have ended
+        self.stopped: asyncio.Future[None] = self.loop.create_future()
+        """Done when it takes nothing more."""
         engine.state(Consumers).running.add(self)
         self._admit(messages)
         self._restart_taker()
@@ -305,6 +307,7 @@ class Consumer:
         self.engine.check_process()
         if self._serving:
             self._serving, self._reason = False, reason
+            self.stopped.set_result(None)
             self._restart_taker()
             self.outcomes.hurry()
             self._release_buffer()

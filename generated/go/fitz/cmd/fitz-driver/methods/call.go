@@ -438,6 +438,42 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Stream().SetRetention(ctx, argRoute, o)
 		return _showStreamRetention(r), err
+	case "stream.watch_consumer":
+		argQueue := parseAs[string](p, v["queue"])
+		argSelector := parseAs[string](p, v["selector"])
+		argWait := scan[time.Duration](p, v["wait"]) * time.Millisecond
+		o := &fitz.StreamWatchConsumerOptions{}
+		if x, ok := v["order"]; ok {
+			o.Order = fitz.StreamConsumerOrder(parseAs[string](p, x))
+		}
+		if x, ok := v["types"]; ok {
+			o.Types = parseStrings(p, x)
+		}
+		if x, ok := v["except_types"]; ok {
+			o.ExceptTypes = parseStrings(p, x)
+		}
+		if x, ok := v["type_prefix"]; ok {
+			o.TypePrefix = parseAs[string](p, x)
+		}
+		if x, ok := v["window"]; ok {
+			o.Window = scan[uint32](p, x)
+		}
+		if x, ok := v["start"]; ok {
+			o.Start = fitz.StreamConsumerStart(parseAs[string](p, x))
+		}
+		if x, ok := v["since"]; ok {
+			o.Since = time.UnixMilli(scan[int64](p, x))
+		}
+		if x, ok := v["receipt"]; ok {
+			o.Receipt = []byte(parseAs[string](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().WatchConsumer(ctx, argQueue, argSelector, argWait, o)
+		var out any
+		out = string(r)
+		return out, err
 	case "schedule.create":
 		argEntry := _parseScheduleEntry(p, v["entry"])
 		if p.err != nil {

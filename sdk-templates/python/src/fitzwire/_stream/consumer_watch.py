@@ -1,0 +1,43 @@
+"""Watches the stream consumer that feeds a running `consume` (S-97)."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import Final, TypeAlias
+
+from .._base.clock import sleep
+from .._base.error import FitzError
+from .._base.telemetry import FitzEvent
+from .._gen.defaults import GAP_BACKOFF
+from .._queue.consumer import Consumer, QueueConsumer
+
+Watch: TypeAlias = Callable[[bytes], Awaitable[bytes]]
+"""Sends one WATCH_CONSUMER with a receipt, and returns the next receipt."""
+
+GONE: Final = ("stream.consumer_not_found", "stream.consumer_conflict", "stream.invalid_setting")
+
+
+def start_watch(handle: QueueConsumer, watch: Watch) -> None:
+    """Keeps one watch in flight until the consumer takes nothing more."""
+    consumer = handle._consumer  # pyright: ignore[reportPrivateUsage]
+    task = consumer.engine.spawn(watch_forever(consumer, watch))
+    consumer.stopped.add_done_callback(lambda _: task.cancel())
+
+
+async def watch_forever(consumer: Consumer, watch: Watch) -> None:
+    """Stops the consumer when its stream consumer is gone for good."""
+    engine, receipt, failures = consumer.engine, b"", 0
+    while not consumer.stopped.done():
+        try:
+            receipt, failures = await watch(receipt), 0
+        except FitzError as error:
+            if consumer.stopped.done():
+                return
+            if error.code in GONE:
+                consumer.fail(error)
+                return
+            if error.code.startswith(("stream.", "storage.")):
+                event = FitzEvent(name="fitz.queue.request_failed", route=consumer.terms.selector, error=error)
+                consumer.reporter.report(event)
+            await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
+            failures += 1
