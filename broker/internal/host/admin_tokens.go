@@ -42,14 +42,23 @@ func parseNamedTokens(path, text string, families uint32) (admin.NamedTokens, er
 	tokens, number := admin.NamedTokens{}, 0
 	for line := range strings.Lines(text) {
 		number++
-		line, _, _ = strings.Cut(line, "#")
-		if fields := strings.Fields(line); len(fields) > 0 {
+		if fields := wordsBeforeComment(line); len(fields) > 0 {
 			if err := addNamedToken(tokens, fields, families); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", path, number, err)
 			}
 		}
 	}
 	return tokens, nil
+}
+
+// wordsBeforeComment splits a line. As in a shell, # starts a comment only at the start of a word,
+// so that it cannot cut a token short.
+func wordsBeforeComment(line string) []string {
+	words := strings.Fields(line)
+	if at := slices.IndexFunc(words, func(word string) bool { return word[0] == '#' }); at >= 0 {
+		return words[:at]
+	}
+	return words
 }
 
 func addNamedToken(tokens admin.NamedTokens, fields []string, families uint32) error {

@@ -21,6 +21,7 @@ func TestNamedTokensAreReadStrictlyAndNeverQuoted(t *testing.T) {
 		"admin_token viewer all T": "the name", "ann T all T": "the role", "ann viewer T T": "the family",
 		"ann viewer 0 T": "the family", "ann viewer 3 T": "the family", "T viewer all short": "shorter",
 		"ann viewer all 'T'": "characters", "ann viewer all T-first": "same token",
+		"ann viewer all T#rest": "characters", "ann#1 viewer all T": "the name", "ann viewer all #T": "four columns",
 	} {
 		_, err := parseNamedTokens("f", strings.ReplaceAll("bob admin all T-first\n"+line, "T", secret), 2)
 		if err == nil || !strings.HasPrefix(err.Error(), "f:2: ") || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
