@@ -5,6 +5,7 @@ package plainjson
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -32,3 +33,14 @@ func Escape(text []byte) []byte {
 
 // hidden leaves out what is below the space: encoding/json escapes it in strings, and line breaks outside of them stay.
 func hidden(r rune) bool { return r > '~' && !unicode.IsPrint(r) }
+
+// Writer escapes what it writes to W. Each Write must be whole JSON text, as a record of slog is.
+type Writer struct{ W io.Writer }
+
+// Write is part of io.Writer.
+func (w Writer) Write(text []byte) (int, error) {
+	if _, err := w.W.Write(Escape(text)); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/envnames"
+	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/internal/poison"
 	"github.com/fitzwire/fitz/internal/version"
 )
@@ -250,7 +251,7 @@ func start(signals <-chan os.Signal, open func(context.Context) (server, error))
 func logger(c *config.Config, w io.Writer) *slog.Logger {
 	options := &slog.HandlerOptions{Level: c.LogLevel}
 	if c.LogJSON {
-		return slog.New(slog.NewJSONHandler(w, options))
+		return slog.New(slog.NewJSONHandler(plainjson.Writer{W: w}, options))
 	}
 	return slog.New(slog.NewTextHandler(w, options))
 }

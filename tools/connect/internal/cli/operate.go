@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/connectors"
+	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
 	"github.com/fitzwire/fitz/tools/connect/internal/runner"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
@@ -130,7 +131,7 @@ func (c *runCmd) Run(a *app) error {
 	}
 	var handler slog.Handler = slog.NewTextHandler(a.stderr, nil)
 	if a.json {
-		handler = slog.NewJSONHandler(a.stderr, nil)
+		handler = slog.NewJSONHandler(plainjson.Writer{W: a.stderr}, nil)
 	}
 	r := &runner.Runner{File: file, Kinds: a.kinds, Log: slog.New(handler), Connect: a.connect}
 	if file.Metrics != "" {
