@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 )
 
@@ -33,6 +34,20 @@ func Of(program, specVersion string, specFingerprint uint64) Info {
 		Fingerprint: fmt.Sprintf("%016x", specFingerprint),
 		Go:          runtime.Version(),
 	}
+}
+
+// AsCommand returns a program's arguments with the flag --version replaced by the command version,
+// if only other flags precede it.
+func AsCommand(args []string) []string {
+	for i, arg := range args {
+		switch {
+		case arg == "--version":
+			return slices.Concat(args[:i], []string{"version"}, args[i+1:])
+		case arg == "--" || !strings.HasPrefix(arg, "-"):
+			return args
+		}
+	}
+	return args
 }
 
 // String is the information on one line.

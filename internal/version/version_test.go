@@ -2,6 +2,7 @@ package version
 
 import (
 	"runtime/debug"
+	"strings"
 	"testing"
 )
 
@@ -21,6 +22,17 @@ func TestCommitComesFromTheBuildInfo(t *testing.T) {
 		build.Settings = []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}}
 		if got := commitOf(build); got != "abc" {
 			t.Errorf("version %q with a revision: commit %q", module, got)
+		}
+	}
+}
+
+func TestOnlyALeadingFlagAsksForTheVersion(t *testing.T) {
+	for line, want := range map[string]string{
+		"--version": "version", "--json --version": "--json version", "--version --json": "version --json",
+		"kv put r k --version": "kv put r k --version", "-- --version": "-- --version", "": "",
+	} {
+		if got := strings.Join(AsCommand(strings.Fields(line)), " "); got != want {
+			t.Errorf("%q becomes %q, want %q", line, got, want)
 		}
 	}
 }

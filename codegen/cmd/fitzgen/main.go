@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/codegen/load"
+	"github.com/fitzwire/fitz/internal/version"
 )
 
 // Exit codes.
@@ -89,7 +90,7 @@ func run(args []string, out, log io.Writer) (code int) {
 		fmt.Fprintln(log, "fitzgen:", err)
 		return exitFailure
 	}
-	ctx, err := parser.Parse(args)
+	ctx, err := parser.Parse(version.AsCommand(args))
 	switch {
 	case exit >= 0:
 		return exit

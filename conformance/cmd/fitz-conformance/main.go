@@ -123,7 +123,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return complain(stderr, exitTool, err)
 	}
-	chosen, err := parser.Parse(args)
+	chosen, err := parser.Parse(version.AsCommand(args))
 	if helped {
 		return exitOK
 	}

@@ -191,6 +191,9 @@ func TestUsage(t *testing.T) {
 	if code, out, _ := call(t, "--help"); code != exitOK || !strings.Contains(out, "Exit codes") {
 		t.Errorf("help: %d\n%s", code, out)
 	}
+	if code, out, _ := call(t, "--version"); code != exitOK || !strings.Contains(out, "fitz-conformance") {
+		t.Errorf("--version: exit code %d, %q", code, out)
+	}
 	if code, out, _ := call(t, "version"); code != exitOK || !strings.Contains(out, "fitz-conformance") {
 		t.Errorf("version: %d\n%s", code, out)
 	}

@@ -33,7 +33,9 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/version"
 	"github.com/fitzwire/fitz/tools/internal/demo/fleet"
 )
 
@@ -75,6 +77,9 @@ func main() {
 
 // run returns the exit code of the command: that of fitzd when it ends by itself, 0 after an interrupt.
 func run(ctx context.Context, brokerArgs []string, out io.Writer) (int, error) {
+	if slices.Equal(brokerArgs, []string{"--version"}) {
+		return 0, version.Of("fitz-up", wire.SpecVersion, wire.SpecFingerprint).Write(out, false)
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return 1, err

@@ -241,7 +241,7 @@ func run(ctx context.Context, s stdio) int {
 		fmt.Fprintln(s.stderr, "fitz:", err)
 		return exitFailure
 	}
-	parsed, err := parser.Parse(s.args)
+	parsed, err := parser.Parse(version.AsCommand(s.args))
 	if help {
 		return exitOK
 	}

@@ -295,6 +295,12 @@ func TestVersion(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &info); code != 0 || err != nil || info.Program != "fitz" || info.Version != wire.SpecVersion {
 		t.Fatalf("code %d, %q, %v", code, out, err)
 	}
+	if _, flagged, _ := inProcess("--json", "--version"); flagged != out {
+		t.Errorf("--version prints %q, and version %q", flagged, out)
+	}
+	if code, out, _ := inProcess("--version"); code != 0 || !strings.HasPrefix(out, "fitz "+wire.SpecVersion) {
+		t.Errorf("--version: exit code %d, %q", code, out)
+	}
 	if code, out, _ := inProcess("version"); code != 0 || !strings.HasPrefix(out, "fitz "+wire.SpecVersion) {
 		t.Fatalf("code %d, %q", code, out)
 	}

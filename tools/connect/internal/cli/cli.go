@@ -113,7 +113,7 @@ func Run(ctx context.Context, kinds []kind.Kind, args []string, stdout, stderr i
 	parser := kong.Must(&g, kong.Name("fitz-connect"), kong.Description(description), input.Flags(),
 		kong.Writers(stdout, stderr), kong.Exit(func(int) { helped = true }), kong.Vars{"default_url": fitz.DefaultURL},
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}))
-	parsed, err := parser.Parse(args)
+	parsed, err := parser.Parse(version.AsCommand(args))
 	if helped {
 		return 0
 	}
