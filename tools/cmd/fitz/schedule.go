@@ -32,6 +32,10 @@ func (a *app) parseCron(text string, zone zoneFlag) (expression string, s cron.S
 	if err != nil {
 		return "", s, usage("cron: %w", err)
 	}
+	if len(expression) > bounds.ScheduleCronBytesMax {
+		return "", s, usage("cron: the expression has %d bytes with its time zone, and the limit is %d (schedule_cron_bytes_max)",
+			len(expression), bounds.ScheduleCronBytesMax)
+	}
 	if warning := cron.Warning(expression); warning != "" {
 		a.note("warning: %s", warning)
 	}

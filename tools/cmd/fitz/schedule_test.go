@@ -72,6 +72,20 @@ func TestDefinitionWithAQueue(t *testing.T) {
 	}
 }
 
+func TestNextRejectsAnExpressionThatIsTooLongToCreate(t *testing.T) {
+	t.Parallel()
+	longest := strings.Repeat("0", bounds.ScheduleCronBytesMax%2) + "1" + strings.Repeat(",1", bounds.ScheduleCronBytesMax/2-5) + " 11 * * *"
+	if code, _, message := inProcess("schedule", "next", longest); len(longest) != bounds.ScheduleCronBytesMax || code != exitOK {
+		t.Errorf("%d bytes: exit code %d, %s", len(longest), code, message)
+	}
+	for _, args := range [][]string{{"1" + longest}, {longest, "--tz", "Europe/Berlin"}} {
+		code, _, message := inProcess(append([]string{"schedule", "next"}, args...)...)
+		if code != exitUsage || !strings.Contains(message, "schedule_cron_bytes_max") {
+			t.Errorf("%q: exit code %d, %s", args, code, message)
+		}
+	}
+}
+
 func TestNextTimesInAZone(t *testing.T) {
 	code, out, errs := inProcess("schedule", "next", "*/90 9 * * *", "--tz", "Asia/Kathmandu", "--count", "1")
 	if code != exitOK || !strings.Contains(out, "weekday: every day\ntime zone: Asia/Kathmandu\n") ||
