@@ -507,7 +507,6 @@ func TestIdleQueueIsForgotten(t *testing.T) {
 	s.reserve(jobs, 1, 30)
 	w.Advance(50*time.Second - 1)
 	equal(t, s.complete(m), wire.CodeQueueMessageNotFound)
-	equal(t, s.try(mail, "c", 0), wire.CodeQueueFull)
 	w.Advance(1)
 	equal(t, s.complete(m), wire.CodeQueueNotFound)
 	equal(t, s.extend(m, 1), wire.CodeQueueNotFound)

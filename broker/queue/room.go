@@ -108,6 +108,17 @@ func reject(code wire.Code, text string) *domain.Rejection {
 	return &domain.Rejection{Code: code, Text: text}
 }
 
+// reclaimQueues makes room for new queues at the family's limit, by forgetting empty ones.
+// It spares those to which the same request sends, by path.
+func (g growth) reclaimQueues(f *family, spared map[string]growth) {
+	if g.queues > 0 {
+		f.jobs.Reclaim(f.Limits.QueuesPerFamilyMax-g.queues, func(path string) bool {
+			_, is := spared[path]
+			return is
+		})
+	}
+}
+
 // check rejects a growth for which there is no room. Clients rely on the limit's name
 // coming first.
 func (g growth) check(f *family, r pattern.Route) *domain.Rejection {

@@ -199,6 +199,7 @@ func checkSend(f *family, r pattern.Route, jobs []Job, v dedup.Verdict) *domain.
 	}
 	g := p.add(f, r, jobs, true)
 	g.index += v.Charge(p.duplicates)
+	g.reclaimQueues(f, nil)
 	return g.check(f, r)
 }
 

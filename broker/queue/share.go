@@ -110,6 +110,7 @@ func (s *Share) Check() *domain.Rejection {
 		own := plan.add(f, p.route, []Job{p.job}, !counted)
 		g, total = g.plus(own), total.plus(own)
 		g.index, g.queues = total.index, total.queues
+		g.reclaimQueues(f, queues)
 		if rejection := cmp.Or(plan.checkOptions(f, &p.job), g.check(f, p.route)); rejection != nil {
 			rejection.Part = p.index
 			return rejection

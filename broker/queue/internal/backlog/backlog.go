@@ -12,6 +12,7 @@
 package backlog
 
 import (
+	"container/list"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -52,9 +53,10 @@ type Backlog struct {
 	queues    *domain.Table[*Queue]
 	wildcards map[pattern.Mask]*wildcard
 	totals    Totals
-	joins     uint64   // of lanes to their rings so far
-	turns     uint64   // jobs that were unblocked so far
-	readied   []*Queue // in which jobs have become ready in this step
+	joins     uint64    // of lanes to their rings so far
+	turns     uint64    // jobs that were unblocked so far
+	readied   []*Queue  // in which jobs have become ready in this step
+	emptied   list.List // of the *Queue whose idle time has begun, the earliest first
 
 	holders     map[uint64]*Holder
 	progress    map[*Job]string // of reservations
@@ -105,6 +107,7 @@ func (b *Backlog) Open(r pattern.Route) *Queue {
 // DropIfIdle forgets a queue that has neither jobs nor a policy.
 func (b *Backlog) DropIfIdle(q *Queue) {
 	b.wheel.Remove(q)
+	b.unmarkEmptied(q)
 	if q.idle() {
 		b.queues.Delete(q.Route.Path())
 		b.totals.Bytes -= QueueCharge(q.Route)

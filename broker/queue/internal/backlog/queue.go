@@ -1,6 +1,8 @@
 package backlog
 
 import (
+	"container/list"
+
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -42,6 +44,7 @@ type Queue struct {
 	review     *review    // nil unless a changed policy is being applied
 	roomWatch  *roomWatch // nil unless a stream consumer waits for room
 	readied    bool
+	emptied    *list.Element // in Backlog.emptied, or nil
 }
 
 // Stats returns the queue's counts, which must not be changed.
@@ -83,6 +86,7 @@ func (q *Queue) Touch() {
 	if !q.Links().Filed() {
 		b.wheel.Add(q)
 	}
+	b.markEmptied(q)
 }
 
 func (q *Queue) markReadied() {
