@@ -111,7 +111,7 @@ func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 	s.steps(
 		step{line: "kv import kv://r/a/copy", input: with, message: "left out 2 attachments"},
 		step{line: carry + dir, input: without, message: "left out 2 attachments"},
-		step{line: carry + dir, input: `{"key":"film","value":"earlier"}` + "\n" + with, message: "stored up to line 4"},
+		step{line: carry + dir, input: `{"key":"film","value":"earlier"}` + "\n" + with, message: "an attachment is stored on its own: stored up to line 4"},
 		step{line: "kv get kv://r/a/copy film --attachment-to -", out: threeBlocks, message: "holiday"},
 		step{line: "kv ls kv://r/a/copy --json", out: strings.ReplaceAll(s.ok("kv ls kv://r/a/k --json", ""), "r/a/k", "r/a/copy")},
 	)

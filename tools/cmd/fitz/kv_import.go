@@ -2,15 +2,10 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -30,8 +25,12 @@ type kvImportCmd struct {
 // Help is the long help text.
 func (*kvImportCmd) Help() string {
 	return `Each line is an object with "key" or "key_base64", and "value" or "value_base64". Keys that are not in the input stay as they are.
-A key with "expires_at" expires at that time, by this machine's clock. Standard error counts the keys that have already expired, and
-the attachments that are left out.
+Standard error names the members that it does not know, and counts the keys that have already expired and the attachments that are
+left out.
+
+A key with "expires_at" expires at that time, by this machine's clock: a date and time with a zone, or Unix time in seconds or
+milliseconds. Without that, "ttl" is its time to live, in seconds or as a duration such as "90m", and "ttl_ms" the same in
+milliseconds; 0 and -1 mean none. Spellings such as "expiresAt", "expiry", "expires_in" and "pttl" work too.
 
 An input of up to ` + budget + ` is one atomic transaction; if a key expires, of up to ` +
 		fmt.Sprintf("%d keys or %d MiB", bounds.CommitPartsMax, commitBytesMax>>20) + `.
@@ -76,12 +75,15 @@ type importing struct {
 	pending  batch
 	expiries map[int]time.Time // of the pending operations, by line
 	several  bool              // the input is not one transaction
+	tooMuch  bool              // for its size, and not only for an attachment
+	unknown  []string          // the members that were reported
 
 	expired, leftOut uint64
 }
 
 // add stores a pair, or keeps it for the next transaction.
 func (m *importing) add(ctx context.Context, pair exported) error {
+	m.reportUnknown(pair)
 	switch {
 	case pair.name == "":
 		return nil
@@ -94,11 +96,30 @@ func (m *importing) add(ctx context.Context, pair exported) error {
 		m.leftOut++
 	}
 	for !m.keep(pair) {
+		m.tooMuch = true
 		if err := m.commitPart(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// reportedMembersMax is how many unknown members an import names.
+const reportedMembersMax = 20
+
+// reportUnknown names each unknown member once.
+func (m *importing) reportUnknown(pair exported) {
+	for _, name := range pair.unknown {
+		if len(m.unknown) > reportedMembersMax || slices.Contains(m.unknown, name) {
+			continue
+		}
+		m.unknown = append(m.unknown, name)
+		if len(m.unknown) > reportedMembersMax {
+			m.note("line %d: further unknown members are ignored too", pair.line)
+		} else {
+			m.note("line %d: the member %.60q is unknown, and is ignored in every line", pair.line, name)
+		}
+	}
 }
 
 // keep adds a pair to the pending ones, and reports whether it fits.
@@ -154,7 +175,11 @@ func (m *importing) commit(ctx context.Context) (err error) {
 		return err
 	}
 	if m.several {
-		m.note("too much for one transaction: stored up to line %d", operations[len(operations)-1].line)
+		cause := "a key with an attachment is stored on its own"
+		if m.tooMuch {
+			cause = "too much for one transaction"
+		}
+		m.note("%s: stored up to line %d", cause, operations[len(operations)-1].line)
 	}
 	m.pending, m.expiries = batch{}, nil
 	return m.done(map[string]any{"route": m.route, "count": count})
@@ -238,64 +263,4 @@ func (m *importing) finish(ctx context.Context) error {
 		m.note("left out %s; give --attachment-dir DIR to both export and import", counted(m.leftOut, "attachment"))
 	}
 	return nil
-}
-
-// exported is a line of an export.
-type exported struct {
-	operation
-	expiresAt time.Time // zero for a permanent key
-	attached  bool
-	file      string // of the attachment; empty if the export has left it out
-	fileBytes uint64
-}
-
-var errNoPair = errors.New(`not an object in UTF-8 with "key" or "key_base64", and "value" or "value_base64"`)
-
-func parseExported(number int, text string) (x exported, err error) {
-	if strings.TrimSpace(text) == "" {
-		return x, nil
-	}
-	var pair struct {
-		Key       *string   `json:"key"`
-		Value     *string   `json:"value"`
-		KeyData   *[]byte   `json:"key_base64"`
-		ValueData *[]byte   `json:"value_base64"`
-		ExpiresAt time.Time `json:"expires_at"`
-		FileBytes *uint64   `json:"attachment_bytes"`
-		File      string    `json:"attachment_file"`
-	}
-	if err := json.Unmarshal([]byte(text), &pair); err != nil {
-		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
-			err = fmt.Errorf("byte %d: %w (each object must be on one line)", syntax.Offset, err)
-		}
-		return x, fmt.Errorf("%w: %w", errNoPair, err)
-	}
-	key, hasKey := either(pair.Key, pair.KeyData)
-	value, hasValue := either(pair.Value, pair.ValueData)
-	if !hasKey || !hasValue || !utf8.ValidString(text) { // which the decoder would mend
-		return x, errNoPair
-	}
-	x = exported{operation: operation{line: number, name: opPut}, expiresAt: pair.ExpiresAt, attached: pair.FileBytes != nil, file: pair.File}
-	if x.file != "" && (!x.attached || !filepath.IsLocal(x.file)) {
-		return x, errors.New(`"attachment_file" must name a file within the directory, and needs "attachment_bytes"`)
-	}
-	if x.attached {
-		x.fileBytes = *pair.FileBytes
-	}
-	var plain encoding
-	if x.key, err = plain.key("key", key); err == nil {
-		x.value, err = plain.decode("value", value, bodyMax)
-	}
-	return x, err
-}
-
-// either is the reverse of withBytes. It reports whether exactly one of the two forms is there.
-func either(text *string, data *[]byte) (string, bool) {
-	switch {
-	case text != nil:
-		return *text, data == nil
-	case data != nil:
-		return string(*data), true
-	}
-	return "", false
 }
