@@ -363,7 +363,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
+      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -511,7 +511,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
+      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -524,7 +524,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, example: "7,9", doc: "Comma-separated message IDs, or all."}
+      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -754,6 +754,7 @@ paths:
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. Paths that change data or show its content always require it; the others do if one is configured, unless admin_open_reads is set.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
   - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid). An admin token is rejected if it lacks the path's least role, x-least-role, or is for another family (token.forbidden).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
+  - {status: 431, type: failure, doc: "The URL and headers exceed http_header_bytes_max.", example: {error: {code: request.too_large, message: "the URL and headers exceed http_header_bytes_max; send a long list of ids in the body"}}}
 
 types:
   status:

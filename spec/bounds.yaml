@@ -1514,6 +1514,10 @@ bounds:
     {default: 1000, unit: "items", scope: "page of an admin listing", chosen_by: peer, reaction: clamp,
      beyond: "treated as 1,000",
      because: "returning less than requested is valid"}
+  admin_body_bytes_max:
+    {default: 4194304, unit: "bytes", scope: "body of an admin request, except an import", chosen_by: peer, reaction: refuse,
+     beyond: "400 with body.invalid, and nothing changes",
+     because: "The IDs are read into memory. It holds about 200,000 of the longest."}
   admin_history_samples_max:
     {default: 300, unit: "samples", scope: "history of the admin interface", chosen_by: local, reaction: evict,
      beyond: "the oldest is dropped",

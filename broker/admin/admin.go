@@ -92,6 +92,12 @@ func Handler(o Options) http.Handler {
 			w.Header().Set("Allow", "GET, HEAD")
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path is read-only: the method must be GET or HEAD")
 		default:
+			if path.Changes && r.URL.Path != settings.AdminPathFamilyImport {
+				if err := moveIDsToQuery(w, r); err != nil {
+					refuseError(w, err)
+					return
+				}
+			}
 			o.recordUse(r, path, holderOf(r))
 			o.Families.serve(page, w, r)
 		}

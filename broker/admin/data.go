@@ -74,7 +74,7 @@ func (o Options) change(
 		q := strictQuery(r)
 		changed, err := run(r.Context(), q.positive("family"), q)
 		if _, rejected := errors.AsType[*rejection](err); !rejected {
-			o.Log.Info("admin change", "path", r.URL.Path, "query", q.Encode(), "count", changed.Count,
+			o.Log.Info("admin change", "path", r.URL.Path, "query", q.logged(), "count", changed.Count,
 				"complete", err == nil, "remote", r.RemoteAddr)
 		}
 		return changed, err

@@ -431,7 +431,14 @@ type Accepted struct {
 	sent   atomic.Bool        // something was written, or will be: the system ends the connection in order
 	stuck  atomic.Bool        // the socket did not take all of the last write
 	over   atomic.Bool        // the peer has ended the connection, or it is broken
+	answer *replacement       // see ReplaceAnswer; may be nil
 }
+
+type replacement struct{ old, new string }
+
+// ReplaceAnswer writes new instead, if the first write is exactly old, which must not be
+// longer. Call it before any write.
+func (a *Accepted) ReplaceAnswer(old, new string) { a.answer = &replacement{old, new} }
 
 // Raw returns the connection as its listener accepted it.
 func (a *Accepted) Raw() net.Conn { return a.raw }
@@ -451,6 +458,13 @@ func (a *Accepted) Read(p []byte) (int, error) {
 
 // Write is part of net.Conn.
 func (a *Accepted) Write(p []byte) (int, error) {
+	if r := a.answer; r != nil {
+		a.answer = nil
+		if string(p) == r.old {
+			n, err := a.Write([]byte(r.new))
+			return min(n, len(p)), err
+		}
+	}
 	a.orderly()
 	n, err := a.Conn.Write(p)
 	a.stuck.Store(err != nil && isTimeout(err))

@@ -40,6 +40,7 @@ func adminParameter(v node) *model.AdminParameter {
 		Named:    named(v.get("name").str(), v, v),
 		Type:     v.get("type").str(),
 		Required: v.get("required").boolean(),
+		OrBody:   v.get("or_body").boolean(),
 		Example:  v.get("example").str(),
 	}
 }

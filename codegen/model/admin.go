@@ -48,6 +48,7 @@ type AdminParameter struct {
 	Named
 	Type     string // string, u32
 	Required bool
+	OrBody   bool // the request's body may have it instead
 	Example  string
 }
 

@@ -81,6 +81,9 @@ func (g pages) operation(p *model.AdminPath) object {
 	var parameters []any
 	for _, q := range p.Parameters {
 		parameters = append(parameters, adminParameter(q))
+		if q.OrBody {
+			op["requestBody"] = parameterBody(q)
+		}
 	}
 	if len(parameters) > 0 {
 		op["parameters"] = parameters
@@ -95,7 +98,22 @@ func adminParameter(q *model.AdminParameter) object {
 		schema = object{"type": "integer", "minimum": 1, "maximum": uint32(1<<32 - 1)}
 		example = json.Number(q.Example)
 	}
-	return object{"name": q.Name, "in": "query", "required": q.Required, "description": markdown(q.Doc), "schema": schema, "example": example}
+	return object{"name": q.Name, "in": "query", "required": q.Required && !q.OrBody, "description": markdown(q.Doc), "schema": schema, "example": example}
+}
+
+// parameterBody describes a body that has a comma-separated parameter, which in JSON may be an array.
+func parameterBody(q *model.AdminParameter) object {
+	text := object{"type": "string"}
+	with := func(schema object) object {
+		return object{"schema": object{"type": "object", "properties": object{q.Name: schema}}}
+	}
+	return object{
+		"required": false, "description": markdown("The parameter " + q.Name + ", if the URL does not have it."),
+		"content": object{
+			"application/json":                  with(object{"type": "array", "items": text}),
+			"application/x-www-form-urlencoded": with(text),
+		},
+	}
 }
 
 func adminResponse(a *model.AdminAnswer) object {

@@ -899,6 +899,9 @@ const (
 	StreamConsumerMetricsSeriesMax = 1000
 	// AdminPageItemsMax: items, per page of an admin listing. Beyond it: treated as 1,000.
 	AdminPageItemsMax = 1000
+	// AdminBodyBytesMax: bytes, per body of an admin request, except an import. Beyond it: 400 with body.invalid, and
+	// nothing changes.
+	AdminBodyBytesMax = 4194304
 	// AdminHistorySamplesMax: samples, per history of the admin interface. Beyond it: the oldest is dropped.
 	AdminHistorySamplesMax = 300
 )
@@ -1324,5 +1327,6 @@ var All = []Bound{
 	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "queues with series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each family exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
+	{Name: "admin_body_bytes_max", Default: AdminBodyBytesMax, Unit: "bytes", Scope: "body of an admin request, except an import", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "400 with body.invalid, and nothing changes", Because: "The IDs are read into memory. It holds about 200,000 of the longest."},
 	{Name: "admin_history_samples_max", Default: AdminHistorySamplesMax, Unit: "samples", Scope: "history of the admin interface", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "the oldest is dropped", Because: "Longer histories belong in a monitoring system."},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x8df2d7d62d97ba06
+	SpecFingerprint uint64 = 0x5665e2e0786bf4a4
 	HelloVersion           = 1
 )
 

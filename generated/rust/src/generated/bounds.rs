@@ -1133,5 +1133,8 @@ pub const STREAM_CONSUMER_METRICS_SERIES_MAX: u64 = 1000;
 /// Items, per page of an admin listing.
 pub const ADMIN_PAGE_ITEMS_MAX: u64 = 1000;
 
+/// Bytes, per body of an admin request, except an import.
+pub const ADMIN_BODY_BYTES_MAX: u64 = 4194304;
+
 /// Samples, per history of the admin interface.
 pub const ADMIN_HISTORY_SAMPLES_MAX: u64 = 300;

@@ -1134,5 +1134,8 @@ export const streamConsumerMetricsSeriesMax = 1000;
 /** Items, per page of an admin listing. */
 export const adminPageItemsMax = 1000;
 
+/** Bytes, per body of an admin request, except an import. */
+export const adminBodyBytesMax = 4194304;
+
 /** Samples, per history of the admin interface. */
 export const adminHistorySamplesMax = 300;

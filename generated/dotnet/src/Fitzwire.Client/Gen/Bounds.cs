@@ -1143,6 +1143,9 @@ internal static class Bounds
     /// <summary>Items, per page of an admin listing.</summary>
     public const int AdminPageItemsMax = 1000;
 
+    /// <summary>Bytes, per body of an admin request, except an import.</summary>
+    public const int AdminBodyBytesMax = 4194304;
+
     /// <summary>Samples, per history of the admin interface.</summary>
     public const int AdminHistorySamplesMax = 300;
 }

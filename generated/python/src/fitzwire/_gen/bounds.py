@@ -1138,5 +1138,8 @@ STREAM_CONSUMER_METRICS_SERIES_MAX: Final = 1000
 ADMIN_PAGE_ITEMS_MAX: Final = 1000
 """Items, per page of an admin listing."""
 
+ADMIN_BODY_BYTES_MAX: Final = 4194304
+"""Bytes, per body of an admin request, except an import."""
+
 ADMIN_HISTORY_SAMPLES_MAX: Final = 300
 """Samples, per history of the admin interface."""
