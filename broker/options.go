@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/internal/host"
 	"github.com/fitzwire/fitz/broker/internal/instance"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/broker/vault"
@@ -61,6 +62,16 @@ func WithAddress(name, address string) Option {
 // The broker closes it.
 func WithVault(v *vault.Store) Option {
 	return func(b *Broker) { b.setup.Vault = v }
+}
+
+// WithStandIn makes the broker take over the admin sockets of a program that has waited for its secret store.
+func WithStandIn(s *host.StandIn) Option {
+	return func(b *Broker) { b.setup.StandIn = s }
+}
+
+// WithFiles makes the broker report the rejected files of a set, to which it adds its own.
+func WithFiles(files *reload.Set) Option {
+	return func(b *Broker) { b.setup.Files = files }
 }
 
 // WithHistory samples the traffic in the background for /v1/history. Without it, a sample is taken only when that path is requested.

@@ -68,9 +68,9 @@ func TestComposeFileRunsACluster(t *testing.T) {
 	text := read(t, "compose/compose.yaml")
 	var file struct {
 		Services map[string]struct {
-			Command, Volumes, Secrets []string
-			Environment               map[string]string
-			Grace                     time.Duration `yaml:"stop_grace_period"`
+			Command, Volumes []string
+			Environment      map[string]string
+			Grace            time.Duration `yaml:"stop_grace_period"`
 		}
 	}
 	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
@@ -86,15 +86,22 @@ func TestComposeFileRunsACluster(t *testing.T) {
 		expectMembers(t, c.Cluster, names, func(name string) string { return name })
 		expectInit(t, strings.Fields(found[2]), s.Environment, c.DataDir)
 		mounted := path.Dir(c.Cluster.TLS.CAFile)
-		if want := []string{name + ":" + path.Dir(c.DataDir), "./certs/" + name + ":" + mounted + ":ro"}; !slices.Equal(s.Volumes, want) {
+		secrets := path.Dir(c.AdminTokenFile)
+		want := []string{name + ":" + path.Dir(c.DataDir), "./certs/" + name + ":" + mounted + ":ro", "./secrets:" + secrets + ":ro"}
+		if !slices.Equal(s.Volumes, want) {
 			t.Errorf("%s mounts %q, want %q", name, s.Volumes, want)
 		}
 		if tls := c.Cluster.TLS; tls.CAFile != path.Join(mounted, certs.CAFile) || tls.CertFile != path.Join(mounted, certs.CertFile) ||
 			tls.KeyFile != path.Join(mounted, certs.KeyFile) {
 			t.Errorf("%s reads %+v", name, tls)
 		}
-		if !slices.Contains(s.Secrets, strings.TrimPrefix(c.AdminTokenFile, "/run/secrets/")) {
-			t.Errorf("%s has no %s", name, c.AdminTokenFile)
+		for _, file := range []string{c.AdminTokenFile, c.AdminTokensFile, c.Auth.HMACSecretFile} {
+			if path.Dir(file) != secrets || !strings.Contains(text, " secrets/"+path.Base(file)) {
+				t.Errorf("%s has no %s", name, file)
+			}
+		}
+		if path.Dir(c.Auth.HMACSecondSecretFile) != secrets {
+			t.Errorf("%s cannot rotate its HMAC secret", name)
 		}
 	}
 }

@@ -39,6 +39,11 @@ func runnerMetrics(t *testing.T) map[string]*model.Metric {
 		}
 		metrics[m.Name] = m
 	}
+	for _, declared := range regexp.MustCompile(`NewDesc\("(fitz_connect_\w+)",`).FindAllStringSubmatch(runnerSource(t), -1) {
+		m := &model.Metric{Type: "gauge", Labels: []string{"endpoint"}}
+		m.Name = declared[1]
+		metrics[m.Name] = m
+	}
 	return metrics
 }
 

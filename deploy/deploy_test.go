@@ -86,7 +86,8 @@ func TestCommentsOfTheSampleAreRight(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), sampleFile)
-	text := regexp.MustCompile(`/run/credentials/fitzd\.service/fitz_[a-z_.]+`).ReplaceAllLiteralString(strings.Join(lines, "\n"), secret)
+	text := regexp.MustCompile(`/run/credentials/fitzd\.service/fitz_[a-z_.]+`).ReplaceAllLiteralString(
+		strings.ReplaceAll(strings.Join(lines, "\n"), "/run/credentials/fitzd.service/fitz_hmac_second_secret", secret+"-next"), secret)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

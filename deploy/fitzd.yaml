@@ -18,6 +18,7 @@ log_format: json
 # recheck_access: true # a session ends with its JWT, key or principal
 # audit: true # who signs in, is denied, deletes, or reads and changes data as an admin
 # hmac_secret_file: /run/credentials/fitzd.service/fitz_hmac_secret
+# hmac_second_secret_file: /run/credentials/fitzd.service/fitz_hmac_second_secret # only during a rotation
 # tls_cert: /run/credentials/fitzd.service/fitz_tls_cert.pem
 # tls_key: /run/credentials/fitzd.service/fitz_tls_key.pem
 

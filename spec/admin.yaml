@@ -638,7 +638,7 @@ paths:
     doc: "Revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id."}
+      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id, whichever claim token_id_claim names."}
       - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
       - {name: seconds, type: u32, example: "3600", doc: "When the revocation ends, from now. By default it stays until it is removed."}
     answers:
@@ -657,7 +657,7 @@ paths:
     doc: "Undoes a revocation."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id."}
+      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id, whichever claim token_id_claim names."}
       - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 1, bytes: 0}}
@@ -1391,6 +1391,13 @@ types:
       - {name: revocation, type: revocation, doc: "The revocation as it is stored."}
       - {name: sessions, type: u64, doc: "Sessions that were closed."}
       - {name: durable, type: bool, doc: "False if the storage is memory, so that a restart undoes the revocation."}
+      - {name: token_ids, type: token_ids, optional: true, doc: "Only for a token id: whether the family's JWTs have one."}
+  token_ids:
+    doc: How many of the JWTs that a family's clients have connected with had an id, since the broker started or became the leader.
+    fields:
+      - {name: claim, type: string, doc: "The setting token_id_claim."}
+      - {name: present, type: u64, doc: "JWTs with an id."}
+      - {name: absent, type: u64, doc: "JWTs without one, which only a revocation of their subject covers."}
   page_access:
     doc: How the live page gets a session.
     fields:

@@ -353,6 +353,10 @@ bounds:
     {default: 1024, unit: "families", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
      beyond: "configuration rejected",
      because: "the configuration is validated at startup"}
+  jwks_keys_tried_max:
+    {default: 4, unit: "keys", scope: "JWT without a key id", chosen_by: peer, reaction: refuse,
+     beyond: "CONNECT is rejected; the issuer must name its key in kid",
+     because: "old and new keys overlap during a rotation, but a forged JWT must not cost a check of every key"}
   jwks_keys_max:
     {default: 64, unit: "keys", scope: "issuer", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "key set rejected; the old one stays in use",

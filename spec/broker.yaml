@@ -19,6 +19,7 @@ settings:
   principals_file:    {type: path, flag: principals-file, env: FITZ_PRINCIPALS_FILE, doc: "Table that grants a family and permissions by uid, gid, client key, or JWT issuer and subject. Reloaded when it changes."}
   hmac_secret:        {type: secret, env: FITZ_JWT_HMAC_SECRET, doc: Secret of HS256 tokens.}
   hmac_secret_file:   {type: path, flag: hmac-secret-file, env: FITZ_HMAC_SECRET_FILE, doc: "File that holds the secret of HS256 tokens; it is read again when it changes."}
+  hmac_second_secret_file: {type: path, flag: hmac-second-secret-file, env: FITZ_HMAC_SECOND_SECRET_FILE, doc: "File that holds a second secret of HS256 tokens during a rotation. While it is missing or empty, only the first is accepted. It is read again when it changes."}
   jwks:               {type: text_map, flag: jwks, env: FITZ_JWKS, aliases: [FITZ_JWT_JWKS_MAP], doc: "Key sets of RS256, ES256 and EdDSA tokens by issuer: a file, or a URL with https."}
   issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Accepted issuers of HS256 JWTs. Without any, the issuer must be the empty string."}
   audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Accepted JWT audiences; a JWT must name one."}
@@ -29,6 +30,8 @@ settings:
   custom_claim:       {type: text, flag: custom-claim, env: FITZ_CUSTOM_CLAIM, aliases: [FITZ_AUTH_CUSTOM_CLAIM], doc: Claim object that holds permissions.}
   permissions_claim:  {type: text, flag: permissions-claim, env: FITZ_PERMISSIONS_CLAIM, aliases: [FITZ_AUTH_PERMISSIONS_CLAIM], doc: Claim that holds permissions.}
   role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles."}
+  token_id_claim:     {type: text, default: jti, flag: token-id-claim, env: FITZ_TOKEN_ID_CLAIM, doc: "Claim that identifies a JWT for revocations and the audit, such as uti for Microsoft Entra. A JWT without it is identified by jti."}
+  token_types:        {type: list, flag: token-type, env: FITZ_TOKEN_TYPES, doc: "Accepted values of a JWT's header typ, such as at+jwt. Without any, typ is ignored."}
   scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
   protect_connectors: {type: bool, default: false, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors."}
   recheck_access: {type: bool, default: false, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that."}

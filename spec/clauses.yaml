@@ -74,15 +74,15 @@ clauses:
   A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker/internal/e2e TestRefusalIsAnOrderlyClose}, {test: broker/internal/e2e TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
-  A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
-  A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth TestEachKeyVerifiesOneAlgorithm}, {test: broker/auth TestUnusableKeysAreSkipped}, {test: broker/auth TestKeySetMediaTypes}, {test: broker/auth FuzzKeySet}]}
+  A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestEmptiedSecondFileIsNoSecret}, {test: broker/internal/e2e TestHMACSecretRotatesUnderLoad}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
+  A-12: {proof: [{test: broker/auth TestClauseA12}, {test: broker/auth TestKeysTriedForAJWTWithoutAKeyIDAreLimited}, {test: broker/auth TestKeySetsBelongToTheirIssuer}, {test: broker/auth TestKeySets}, {test: broker/auth TestEachKeyVerifiesOneAlgorithm}, {test: broker/auth TestUnusableKeysAreSkipped}, {test: broker/auth TestKeySetMediaTypes}, {test: broker/auth FuzzKeySet}]}
   A-13: {proof: [{scenario: auth/A-13-EXPIRY}, {test: broker/auth TestClausesA13AndA14}, {test: broker/auth TestTimeOfDayDecides}]}
   A-14: {proof: [{test: broker/auth TestClausesA13AndA14}, {test: broker/auth TestTimeOfDayDecides}, {scenario: auth/A-13-EXPIRY}]}
   A-15: {proof: [{test: broker/auth TestClauseA15}]}
   A-16: {proof: [{test: broker/auth TestClauseA16}]}
   A-17: {proof: [{test: broker/auth TestClauseA17}]}
   A-18: {proof: [{test: broker/auth TestClausesA18AndA19}]}
-  A-19: {proof: [{test: broker/auth TestClausesA18AndA19}]}
+  A-19: {proof: [{test: broker/auth TestClausesA18AndA19}, {test: broker/auth TestRequiredTypeIsAMediaType}]}
   A-20: {proof: [{test: broker/auth TestClausesA20AndA21}, {test: broker/session TestTokenOpensASession}]}
   A-21: {proof: [{test: broker/auth TestClausesA20AndA21}]}
   A-22: {proof: [{test: broker/auth TestClauseA22}, {test: broker/internal/e2e TestMostFamilies}]}
@@ -115,9 +115,10 @@ clauses:
   A-61: {proof: [{scenario: auth/A-60-RECHECK}, {scenario: auth/A-62-REFRESH}]}
   A-62: {proof: [{scenario: auth/A-62-REFRESH}, {test: broker/auth TestCovers}]}
   A-63: {proof: [{scenario: auth/TOKEN-REFRESH}, {test: broker/internal/e2e TestFailedRefreshIsReported}]}
-  A-64: {proof: [{test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
+  A-64: {proof: [{test: broker/auth TestConfiguredClaimIdentifiesAJWTBeforeJTI}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
   A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestOlderClusterAndUnknownFamilyAreRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
   A-66: {proof: [{test: broker/revocation TestRevocationEndsButIsNeverShortened}, {test: broker/revocation TestLimitHasAWayOut}]}
+  A-67: {proof: [{test: broker/cmd/fitzd TestRestoreCarriesRevocationsOverOrSaysThatTheyAreLost}]}
   A-70: {proof: [{test: broker/internal/host TestNamedTokensAreReadStrictlyAndNeverQuoted}, {test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}]}
   A-71: {proof: [{test: broker/internal/e2e TestEveryPathHasItsLeastRole}, {test: broker/internal/e2e TestFollowerAndLeaderBothApplyRoles}]}
   A-72: {proof: [{test: broker/internal/e2e TestTokenForOneFamilyNeitherSeesNorChangesAnother}]}

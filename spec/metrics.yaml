@@ -14,6 +14,7 @@ metrics:
     - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a family's data takes. On disk this is an estimate."}
     - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A family's storage_quota, or 0 if it has none."}
     - {name: fitz_family_frozen, type: gauge, labels: [family], doc: "1 while a family turns its clients away, because it is frozen or being imported."}
+    - {name: fitz_family_frozen_with_data, type: gauge, labels: [family], doc: "1 while a family is being imported, or is frozen and has data. A family that has moved away and is dropped has 0."}
     - {name: fitz_family_storage_full, type: gauge, labels: [family], doc: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}
     - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}
@@ -90,6 +91,7 @@ metrics:
     - {name: fitz_storage_kv_cache_hits_total, type: counter, doc: "Reads of a KV key that were answered from the cache."}
     - {name: fitz_storage_kv_cache_misses_total, type: counter, doc: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}
     - {name: fitz_storage_write_stalls_total, type: counter, doc: "Times that the engine made writes wait for its background work."}
+    - {name: fitz_storage_exports_waiting, type: gauge, doc: "Exports of a family that wait for a running backup or export."}
     - {name: fitz_storage_corruptions_total, type: counter, doc: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}
     - {name: fitz_storage_oldest_snapshot_seconds, type: gauge, doc: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}
   kv:
@@ -214,8 +216,10 @@ metrics:
     - {name: fitz_auth_refusals_total, type: counter, labels: [reason], doc: "Rejected CONNECT records, by reason."}
     - {name: fitz_permission_denials_total, type: counter, labels: [domain], doc: Requests denied for lack of permission.}
     - {name: fitz_jwks_refreshes_total, type: counter, labels: [result], doc: "Fetches of a key set from its URL, by result ok or failed."}
+    - {name: fitz_auth_second_secret, type: gauge, doc: "1 while a second HMAC secret is accepted, which differs from the first."}
   reload:
     - {name: fitz_reload_failures_total, type: counter, labels: [kind], doc: "Changed files that failed to load, by kind of content."}
+    - {name: fitz_reload_rejected, type: gauge, labels: [kind], doc: "1 while a file of that kind is unreadable or invalid, so that its previous content stays in service."}
     - {name: fitz_reload_last_success_timestamp_seconds, type: gauge, labels: [kind], doc: "Unix time at which content of that kind was last loaded, at startup or by a reload."}
   tls:
     - {name: fitz_tls_handshakes_total, type: counter, labels: [listener], doc: TLS handshakes that were completed.}

@@ -17,7 +17,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/input"
 )
 
 // Config is the configuration of tokens. Keys are either one secret (HS256) or sets of public keys by issuer (RS256, ES256, EdDSA).
@@ -28,6 +27,8 @@ type Config struct {
 	// end does not count.
 	HMACSecret     []byte
 	HMACSecretFile string
+	// HMACSecondSecretFile holds a second secret during a rotation. It may be missing or empty.
+	HMACSecondSecretFile string
 	// JWKS are the key sets by issuer: the path of a file, or a URL with https, or with http to a loopback address.
 	JWKS map[string]string
 	// Issuers are accepted in `iss` of tokens that the secret signs. Without one `iss` must be the empty text (A-15). With JWKS the
@@ -41,6 +42,10 @@ type Config struct {
 	FamilyMap map[string]uint32
 	// Names of claims, which may be nested (A-25). One that has no default is not looked at when it is empty.
 	FamilyClaim, OrganisationClaim, CustomClaim, PermissionsClaim, RoleClaim string
+	// TokenIDClaim identifies a JWT, in preference to jti (A-64).
+	TokenIDClaim string
+	// TokenTypes are accepted in the header typ. Without one, typ is ignored (A-19).
+	TokenTypes []string
 	// ScopePrefixes are the URLs that may precede a coarse scope, as in https://fitz.example.com/lease.read (A-35).
 	ScopePrefixes []string
 	// ProtectConnectors lets only grants that name ConnectorRealm write to it (A-53).
@@ -74,6 +79,8 @@ type Options struct {
 	Metrics *metrics.Auth
 	// Reload counts what happens to key files.
 	Reload *metrics.Reload
+	// Files reports the key files that are rejected. It may be nil.
+	Files *reload.Set
 	// Remote is the secret store, for files that are references. It may be nil.
 	Remote reload.Remote
 	// FetchLater makes New leave key sets with a URL to [Authority.Fetch]. Until that has succeeded,
@@ -96,7 +103,9 @@ func (o Options) withDefaults() Options {
 }
 
 func (o Options) reloading(kind string) reload.Options {
-	return reload.Options{Clock: o.Clock, Every: fileCheck, Again: fileRecheck, Log: o.Log, Kind: kind, Remote: o.Remote}.Counted(o.Reload)
+	return reload.Options{
+		Clock: o.Clock, Every: fileCheck, Again: fileRecheck, Log: o.Log, Kind: kind, Remote: o.Remote, Set: o.Files,
+	}.Counted(o.Reload)
 }
 
 // Authority verifies tokens. It is safe for concurrent use.
@@ -108,12 +117,10 @@ type Authority struct {
 	metrics   *metrics.Auth
 	reloading func(kind string) reload.Options
 	audiences map[string]bool
-	issuers   map[string]bool // of HMAC tokens
-	// secret calls a function with the secret, and again when it returns false and the secret has changed since. nil with JWKS.
-	secret     func(func(secret []byte) bool) bool
-	secretFile *reload.Source[[]byte] // nil unless the secret is in a file
-	sets       map[string]*keySet
-	shared     shared
+	issuers   map[string]bool         // of HMAC tokens
+	secrets   *reload.Source[secrets] // nil with JWKS
+	sets      map[string]*keySet
+	shared    shared
 }
 
 // New loads the keys. Its error names the setting, and the file or URL, that is wrong. Key sets with a URL are fetched, because keys must
@@ -182,13 +189,8 @@ func (a *Authority) loadKeys() error {
 		return errors.New("issuers: cannot be combined with jwks, which names its own issuers")
 	case len(c.JWKS) > 0:
 		return a.openKeySets()
-	case c.HMACSecretFile != "":
-		return a.openSecret()
 	}
-	secret := c.HMACSecret
-	a.secret = func(verifies func([]byte) bool) bool { return verifies(secret) }
-	a.warnOfShortSecret(secret)
-	return nil
+	return a.openSecrets()
 }
 
 // Connect verifies the token of a CONNECT and returns what its session may do (A-02). The error is a *Refusal. It waits for nothing but
@@ -214,7 +216,7 @@ func (a *Authority) Check(_ Identity, token []byte) (Admission, Reason) {
 	if reason != "" {
 		return Admission{}, reason
 	}
-	admission := admissionOf(Identity{}, t)
+	admission := a.admissionOf(Identity{}, t)
 	family, ok := a.config.familyOf(t.Claims)
 	if !ok {
 		return admission, ReasonFamily
@@ -229,8 +231,8 @@ func (a *Authority) Check(_ Identity, token []byte) (Admission, Reason) {
 
 // Version is part of Gate.
 func (a *Authority) Version() (version uint64) {
-	if a.secretFile != nil {
-		version = a.secretFile.Version()
+	if a.secrets != nil {
+		version = a.secrets.Version()
 	}
 	for _, set := range a.sets {
 		version += set.version()
@@ -257,13 +259,16 @@ func (a *Authority) Verify(token []byte) (*Token, Reason) {
 	if reason != "" {
 		return nil, reason
 	}
-	if a.secret != nil {
+	if a.secrets != nil {
 		reason = a.verifySecret(t)
 	} else {
 		reason = a.verifyKey(t)
 	}
 	if reason == "" {
 		reason = a.checkClaims(t.Claims, a.clock.Wall())
+	}
+	if reason == "" && !hasType(t.Header, a.config.TokenTypes) {
+		reason = ReasonType
 	}
 	if reason != "" {
 		return nil, reason
@@ -276,7 +281,7 @@ func (a *Authority) verifySecret(t *Token) Reason {
 	switch {
 	case t.method != jwt.SigningMethodHS256:
 		return ReasonAlgorithm
-	case !a.secret(func(secret []byte) bool { return jwt.SigningMethodHS256.Verify(t.signed, t.signature, secret) == nil }):
+	case !a.secrets.Try(func(accepted secrets) bool { return accepted.verify(t) }):
 		return ReasonSignature
 	}
 	if reason := t.decodeClaims(a.limits.TokenJSONDepthMax); reason != "" {
@@ -307,7 +312,7 @@ func (a *Authority) verifyKey(t *Token) Reason {
 		reason = k.verify(t)
 		return reason == ""
 	})
-	if reason == ReasonKey {
+	if _, named := t.Header["kid"]; reason == ReasonKey || reason == ReasonSignature && !named {
 		set.ask()
 	}
 	return reason
@@ -358,34 +363,4 @@ func (c Config) Grants(claims map[string]any, limits bounds.Limits) ([]Grant, er
 		return nil, &Refusal{reason}
 	}
 	return grants, nil
-}
-
-// openSecret reads the secret from its file.
-func (a *Authority) openSecret() error {
-	source, err := reload.Open(a.reloading(reload.KindHMACSecret), func(content [][]byte) ([]byte, error) {
-		secret, warning := input.Secret(content[0])
-		if len(secret) == 0 {
-			return nil, fmt.Errorf("%s holds no secret", a.config.HMACSecretFile)
-		}
-		if warning != "" {
-			a.log.Warn("the secret file has stray bytes", "file", a.config.HMACSecretFile, "detail", warning)
-		}
-		a.warnOfShortSecret(secret)
-		return secret, nil
-	}, secretBytesMax, a.config.HMACSecretFile)
-	if err != nil {
-		return fmt.Errorf("hmac_secret_file: %w", err)
-	}
-	a.secret, a.secretFile = source.Try, source
-	return nil
-}
-
-// secretBytesMax bounds the file of a secret, which an operator writes.
-const secretBytesMax = 64 << 10
-
-// warnOfShortSecret reports that a secret can be guessed: HS256 is as strong as 32 bytes (RFC 7518 section 3.2).
-func (a *Authority) warnOfShortSecret(secret []byte) {
-	if len(secret) < 32 {
-		a.log.Warn("the token secret is shorter than 32 bytes: fit for development only")
-	}
 }

@@ -25,3 +25,13 @@ func findText(claims map[string]any, name string) (string, bool) {
 	text, ok := value.(string)
 	return text, ok
 }
+
+// TokenID returns the id by which a JWT with these claims is revoked, or "". jti stands in for
+// the configured claim, so that JWTs of several issuers can be revoked.
+func (c Config) TokenID(claims map[string]any) string {
+	if id, _ := findText(claims, c.TokenIDClaim); id != "" && c.TokenIDClaim != "" {
+		return id
+	}
+	id, _ := text(claims, "jti")
+	return id
+}

@@ -20,18 +20,18 @@ type Gate interface {
 type Admission struct {
 	Access   *Access
 	Identity Identity
-	// TokenID is the JWT's claim jti, if it has one.
+	// TokenID is the JWT's id, if it has one.
 	TokenID string
 	// Expires is when the JWT expires. It is zero without a JWT.
 	Expires time.Time
 }
 
 // admissionOf adds a valid JWT to what the connection has proved.
-func admissionOf(proved Identity, t *Token) Admission {
+func (a *Authority) admissionOf(proved Identity, t *Token) Admission {
 	admission := Admission{Identity: proved}
 	admission.Identity.Issuer, _ = text(t.Claims, "iss")
 	admission.Identity.Subject, _ = text(t.Claims, "sub")
-	admission.TokenID, _ = text(t.Claims, "jti")
+	admission.TokenID = a.config.TokenID(t.Claims)
 	admission.Expires, _ = NumericDate(t.Claims["exp"])
 	return admission
 }

@@ -55,7 +55,7 @@ func parseKeys(text []byte, limits *bounds.Limits) (keys, []skippedKey, error) {
 	var skipped []skippedKey
 	for i, member := range members {
 		k, err := parseKey(member)
-		if err == nil && slices.ContainsFunc(usable, func(other key) bool { return other.id == k.id && other.method == k.method }) {
+		if err == nil && slices.ContainsFunc(usable, func(other key) bool { return other.id == k.id && other.method == k.method }) && k.id != "" {
 			err = errors.New("an earlier key has the same id")
 		}
 		if err != nil {
@@ -189,11 +189,14 @@ func (all keys) verify(t *Token) Reason {
 			missing = ReasonAlgorithm
 		}
 	}
-	if len(candidates) != 1 {
+	if len(candidates) > bounds.JwksKeysTriedMax {
 		return missing
 	}
-	if k := candidates[0]; k.method.Verify(t.signed, t.signature, k.public) != nil {
+	if slices.ContainsFunc(candidates, func(k key) bool { return k.method.Verify(t.signed, t.signature, k.public) == nil }) {
+		return ""
+	}
+	if len(candidates) == 1 {
 		return ReasonSignature
 	}
-	return ""
+	return missing
 }

@@ -87,7 +87,7 @@ func (p *Principals) Check(proved Identity, token []byte) (Admission, Reason) {
 		if reason != "" {
 			return admission, reason
 		}
-		admission = admissionOf(proved, t)
+		admission = p.authority.admissionOf(proved, t)
 	}
 	if admission.Identity == (Identity{}) {
 		return admission, ReasonNoIdentity
@@ -115,7 +115,7 @@ func (p *Principals) Version() uint64 {
 
 // acceptsIssuer reports whether a JWT of that issuer can be valid.
 func (a *Authority) acceptsIssuer(issuer string) bool {
-	if a.secret != nil {
+	if a.secrets != nil {
 		return a.issuers[issuer]
 	}
 	return a.sets[issuer] != nil

@@ -20,6 +20,7 @@ const (
 	ReasonNotYetValid          Reason = wire.TextTokenNotYetValid
 	ReasonAudience             Reason = "audience not accepted"
 	ReasonSubject              Reason = "subject missing"
+	ReasonType                 Reason = "type not accepted"
 	ReasonFamily               Reason = wire.TextTokenFamilyUnknown
 	ReasonPermissionsMissing   Reason = "permissions missing"
 	ReasonPermissionsMalformed Reason = "permissions malformed"
@@ -35,7 +36,7 @@ var Reasons = []Reason{
 	ReasonTokenMissing, ReasonTokenTooLong, ReasonTokenMalformed, ReasonAlgorithm, ReasonIssuer, ReasonKey, ReasonSignature,
 	ReasonExpiryMissing, ReasonExpired, ReasonNotYetValid, ReasonAudience, ReasonSubject, ReasonFamily, ReasonPermissionsMissing,
 	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal, ReasonTicket,
-	ReasonRevoked,
+	ReasonRevoked, ReasonType,
 }
 
 // Refusal is the error of a token that was refused.

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -136,6 +138,14 @@ func NumericDate(claim any) (time.Time, bool) {
 	}
 	whole, fraction := math.Modf(max(-farSeconds, min(seconds, farSeconds)))
 	return time.Unix(int64(whole), int64(fraction*float64(time.Second))), true
+}
+
+// hasType reports whether the header typ is one of accepted, if there are any. Media types
+// ignore case, and may omit "application/" (RFC 7515 section 4.1.9).
+func hasType(header map[string]any, accepted []string) bool {
+	short := func(typ string) string { return strings.TrimPrefix(strings.ToLower(typ), "application/") }
+	typ, present := text(header, "typ")
+	return len(accepted) == 0 || present && slices.ContainsFunc(accepted, func(a string) bool { return short(a) == short(typ) })
 }
 
 // hasAudience reports whether aud, a string or an array of strings, names one of them.

@@ -55,31 +55,47 @@ func (b *builder) defaultAuth() given {
 func (b *builder) tokens() {
 	c := &b.config.Auth
 	*c = auth.Config{
-		HMACSecret:        []byte(b.secret(settings.SettingHmacSecret).text),
-		HMACSecretFile:    b.setting(settings.SettingHmacSecretFile).text,
-		JWKS:              b.keySets(),
-		Issuers:           b.setting(settings.SettingIssuers).list,
-		Audiences:         b.setting(settings.SettingAudiences).list,
-		Families:          b.families(),
-		FamilyClaim:       b.setting(settings.SettingFamilyClaim).text,
-		OrganisationClaim: b.setting(settings.SettingOrganisationClaim).text,
-		CustomClaim:       b.setting(settings.SettingCustomClaim).text,
-		PermissionsClaim:  b.setting(settings.SettingPermissionsClaim).text,
-		RoleClaim:         b.setting(settings.SettingRoleClaim).text,
-		ScopePrefixes:     b.setting(settings.SettingScopePrefixes).list,
-		ProtectConnectors: b.boolean(settings.SettingProtectConnectors),
-		RecheckAccess:     b.boolean(settings.SettingRecheckAccess),
+		HMACSecret:           []byte(b.secret(settings.SettingHmacSecret).text),
+		HMACSecretFile:       b.setting(settings.SettingHmacSecretFile).text,
+		HMACSecondSecretFile: b.setting(settings.SettingHmacSecondSecretFile).text,
+		TokenIDClaim:         b.setting(settings.SettingTokenIDClaim).text,
+		TokenTypes:           b.setting(settings.SettingTokenTypes).list,
+		JWKS:                 b.keySets(),
+		Issuers:              b.setting(settings.SettingIssuers).list,
+		Audiences:            b.setting(settings.SettingAudiences).list,
+		Families:             b.families(),
+		FamilyClaim:          b.setting(settings.SettingFamilyClaim).text,
+		OrganisationClaim:    b.setting(settings.SettingOrganisationClaim).text,
+		CustomClaim:          b.setting(settings.SettingCustomClaim).text,
+		PermissionsClaim:     b.setting(settings.SettingPermissionsClaim).text,
+		RoleClaim:            b.setting(settings.SettingRoleClaim).text,
+		ScopePrefixes:        b.setting(settings.SettingScopePrefixes).list,
+		ProtectConnectors:    b.boolean(settings.SettingProtectConnectors),
+		RecheckAccess:        b.boolean(settings.SettingRecheckAccess),
 	}
 	if warning := input.SecretWarning(c.HMACSecret); warning != "" {
 		b.warn(b.config.secrets[settings.SettingHmacSecret.Name], "%s", warning)
 	}
 	c.FamilyMap = b.familyMap(c.Families)
 	b.onlyOne(settings.SettingHmacSecret, settings.SettingHmacSecretFile, settings.SettingJwks)
+	b.checkSecondSecret()
 	b.onlyOne(settings.SettingIssuers, settings.SettingJwks) // the issuers are those of the key sets
 	for _, key := range []settings.Setting{settings.SettingHmacSecret, settings.SettingHmacSecretFile, settings.SettingJwks} {
 		if v, ok := b.lookup(key); ok {
 			b.config.AuthFrom = v.from
 		}
+	}
+}
+
+// checkSecondSecret rejects a second HMAC secret that would have no effect.
+func (b *builder) checkSecondSecret() {
+	c, s := &b.config.Auth, settings.SettingHmacSecondSecretFile
+	switch v, _ := b.lookup(s); {
+	case c.HMACSecondSecretFile == "":
+	case len(c.JWKS) > 0:
+		b.problem(v.from, "%s cannot be given together with %s, whose key sets hold several keys", s.Name, settings.SettingJwks.Name)
+	case c.HMACSecondSecretFile == c.HMACSecretFile:
+		b.problem(v.from, "%s must differ from %s", s.Name, settings.SettingHmacSecretFile.Name)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestTokenAliases(t *testing.T) {
 		"FITZ_AUTH_CUSTOM_CLAIM": "ext", "FITZ_AUTH_PERMISSIONS_CLAIM": "perms", "FITZ_AUTH_ROLE_CLAIM": "groups"})
 	want := auth.Config{HMACSecret: []byte(" hush "), JWKS: map[string]string{}, Audiences: []string{"one", "two"}, Families: 3,
 		FamilyMap: map[string]uint32{"dev": 1, "ops": 2, "x=y": 3}, FamilyClaim: "fam", OrganisationClaim: "org", CustomClaim: "ext",
-		PermissionsClaim: "perms", RoleClaim: "groups"}
+		PermissionsClaim: "perms", RoleClaim: "groups", TokenIDClaim: "jti"}
 	if !reflect.DeepEqual(c.Auth, want) {
 		t.Errorf("%+v, want %+v", c.Auth, want)
 	}
@@ -69,7 +69,7 @@ func TestTokenAliases(t *testing.T) {
 func TestTokenDefaults(t *testing.T) {
 	c := load(t, nil, keyed("FITZ_AUTH", "token"))
 	want := auth.Config{HMACSecret: []byte("hush"), JWKS: map[string]string{}, Audiences: []string{"fitz", "fitz-broker"}, Families: 1,
-		FamilyMap: map[string]uint32{"dev": 1}, FamilyClaim: "tid", RoleClaim: "roles"}
+		FamilyMap: map[string]uint32{"dev": 1}, FamilyClaim: "tid", RoleClaim: "roles", TokenIDClaim: "jti"}
 	if !reflect.DeepEqual(c.Auth, want) {
 		t.Errorf("%+v, want %+v", c.Auth, want)
 	}

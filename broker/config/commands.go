@@ -41,7 +41,8 @@ type restoreCommand struct {
 	File string `arg:"" type:"file" completes:"files" help:"The backup, or - for standard input."`
 	Dir  string `arg:"" type:"file" completes:"files" help:"The directory to restore into. It must not contain data."`
 
-	IdentityFiles []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted backup, as age-keygen writes it. May be repeated."`
+	IdentityFiles   []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted backup, as age-keygen writes it. May be repeated."`
+	RevocationsFrom string   `name:"revocations-from" type:"file" completes:"files" placeholder:"DIR" help:"The old data directory, whose revocations are added to those of the backup. It must not be in use, and is not changed."`
 }
 
 type salvageCommand struct {

@@ -109,6 +109,7 @@ type Config struct {
 	StreamErrorForm               string
 	Backup                        string   // the file of Restore
 	BackupIdentities              []string // the files of its private keys, if it is encrypted
+	RevocationsFrom               string   // the old data directory of Restore, or empty
 	SalvageFrom                   string   // the directory that Salvage reads
 	KeepOlder                     bool     // of Salvage
 	// Vault is nil unless a setting refers to the secret store.

@@ -37,6 +37,7 @@ func (b *builder) storage() {
 		c.DataDir = defaultDataDir
 	}
 	c.Backup, c.BackupIdentities = b.flags.Restore.File, b.flags.Restore.IdentityFiles
+	c.RevocationsFrom = b.flags.Restore.RevocationsFrom
 	c.SalvageFrom, c.KeepOlder = b.flags.Salvage.Dir, b.flags.Salvage.KeepOlder
 	for _, p := range b.pairsOf(settings.SettingStreamRetention) {
 		rule, err := stream.ParseRule(p.name, p.value)

@@ -20,7 +20,7 @@ var remoteSettings = []string{
 	settings.SettingTlsCert.Name, settings.SettingTlsKey.Name, settings.SettingTlsClientCa.Name,
 	settings.SettingClusterTlsCert.Name, settings.SettingClusterTlsKey.Name, settings.SettingClusterTlsCa.Name,
 	settings.SettingHmacSecretFile.Name, settings.SettingJwks.Name, settings.SettingPrincipalsFile.Name,
-	settings.SettingAdminTokenFile.Name, settings.SettingAdminTokensFile.Name,
+	settings.SettingAdminTokenFile.Name, settings.SettingAdminTokensFile.Name, settings.SettingHmacSecondSecretFile.Name,
 	"cert", "key", "client_ca",
 }
 
@@ -110,6 +110,9 @@ func (b *builder) references(v *vault.Config) (firstFrom string) {
 		r.add(c.Cluster.TLS.CAFile, ca.from, vault.Issuers)
 	}
 	r.add(c.Auth.HMACSecretFile, c.AuthFrom, vault.Secret)
+	if second := r.add(c.Auth.HMACSecondSecretFile, c.AuthFrom, vault.Secret); second != nil {
+		second.Optional = true
+	}
 	for _, issuer := range slices.Sorted(maps.Keys(c.Auth.JWKS)) {
 		r.add(c.Auth.JWKS[issuer], c.AuthFrom, vault.Secret)
 	}

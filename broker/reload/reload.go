@@ -4,7 +4,9 @@
 package reload
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"sync"
@@ -44,6 +46,10 @@ type Options struct {
 	Kind string
 	// Remote has the contents of paths that are references. It is nil without a secret store.
 	Remote Remote
+	// Optional, when set, is the one of the paths that may be missing. Its content is then empty.
+	Optional string
+	// Set, when set, reports the source while its files are rejected.
+	Set *Set
 	// Failed and Loaded, when set, are called for each change that was not taken and each that was, the one of Open included. They may be
 	// called from any goroutine that calls Get, one at a time.
 	Failed func(kind string)
@@ -75,7 +81,7 @@ type Source[T any] struct {
 	unread string        // why a file could not be read at that attempt; empty when all were
 	free   clock.Instant // when a failed try may cause the next look
 
-	rejected error // why the last attempt failed, or nil
+	rejected atomic.Pointer[Rejection] // nil unless the last attempt failed
 }
 
 // sight is what distinguishes one state of a file from another without reading it.
@@ -109,6 +115,7 @@ func Open[T any](o Options, parse func(content [][]byte) (T, error), most int64,
 		return nil, err
 	}
 	s.watchRemote()
+	o.Set.add(s.rejection)
 	return s, nil
 }
 
@@ -169,14 +176,16 @@ func (s *Source[T]) check() {
 	if !changed && before == "" {
 		return
 	}
-	if s.rejected = s.load(); s.rejected != nil {
+	if err := s.load(); err != nil {
+		s.rejected.Store(&Rejection{s.options.Kind, err})
 		if !changed && s.unread == before {
 			return // reported already
 		}
-		s.options.Log.Warn("file not reloaded, the previous content stays in service", "kind", s.options.Kind, "error", s.rejected)
+		s.options.Log.Warn("file not reloaded, the previous content stays in service", "kind", s.options.Kind, "error", err)
 		report(s.options.Failed, s.options.Kind)
 		return
 	}
+	s.rejected.Store(nil)
 	s.options.Log.Info("file reloaded", "kind", s.options.Kind)
 }
 
@@ -185,7 +194,8 @@ func (s *Source[T]) load() error {
 	content := make([][]byte, len(s.paths))
 	for i, path := range s.paths {
 		var err error
-		if content[i], err = s.read(path); err != nil {
+		content[i], err = s.read(path)
+		if err != nil && (path != s.options.Optional || !errors.Is(err, fs.ErrNotExist)) {
 			s.unread = err.Error()
 			return err
 		}
@@ -208,7 +218,10 @@ func report(f func(string), kind string) {
 
 func (s *Source[T]) look(path string) sight {
 	if IsRemote(path) && s.options.Remote != nil {
-		content, _ := s.options.Remote.Content(path)
+		content, found := s.options.Remote.Content(path)
+		if !found {
+			return sight{err: fs.ErrNotExist.Error()}
+		}
 		return sight{content: content}
 	}
 	info, err := os.Stat(path)

@@ -2,6 +2,7 @@ package reload
 
 import (
 	"fmt"
+	"io/fs"
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/input"
@@ -9,6 +10,10 @@ import (
 
 // RemoteScheme begins a reference to the secret store, which may stand in place of a file's path.
 const RemoteScheme = "vault://"
+
+// NoAnchors is the content of a reference to CAs that are all revoked. It trusts no certificate,
+// whereas empty content is rejected and leaves the previous CAs in service.
+const NoAnchors = "every CA is revoked"
 
 // IsRemote reports whether path is a reference to the secret store.
 func IsRemote(path string) bool { return strings.HasPrefix(path, RemoteScheme) }
@@ -29,7 +34,10 @@ func (s *Source[T]) watchRemote() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.check()
-		return s.rejected
+		if r := s.rejected.Load(); r != nil {
+			return r.Err
+		}
+		return nil
 	}
 	for _, path := range s.paths {
 		if IsRemote(path) {
@@ -48,20 +56,26 @@ func (s *Source[T]) hurryRemote() {
 	}
 }
 
-// readRemote returns the content of a reference, within the limit that a file would have.
+// readRemote returns the content of a reference, limited and decoded as that of a file.
 func (s *Source[T]) readRemote(reference string) ([]byte, error) {
-	var content string
-	found := false
-	if s.options.Remote != nil {
-		content, found = s.options.Remote.Content(reference)
-	}
-	switch kind := s.options.Kind; {
-	case !found:
+	if s.options.Remote == nil {
 		return nil, fmt.Errorf("%s: no secret store is configured for it", reference)
+	}
+	content, found := s.options.Remote.Content(reference)
+	switch {
+	case !found:
+		return nil, fmt.Errorf("%s: %w", reference, fs.ErrNotExist)
 	case int64(len(content)) > s.most:
 		return nil, fmt.Errorf("%s: %w", reference, &input.TooLargeError{Limit: s.most})
-	case kind == KindCertificate, kind == KindClientCA:
-		return input.PEM([]byte(content)), nil
+	case s.options.Kind == KindHMACSecret:
+		return []byte(content), nil
 	}
-	return []byte(content), nil
+	text, err := input.Text([]byte(content))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", reference, err)
+	}
+	if kind := s.options.Kind; kind == KindCertificate || kind == KindClientCA {
+		return input.PEM(text), nil
+	}
+	return text, nil
 }

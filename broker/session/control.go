@@ -165,6 +165,7 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	if auth.Count(s.hub.auth, why) != nil {
 		return s.refuseToken(why, negotiates)
 	}
+	s.hub.tokenIDs.count(admission)
 	s.grant(admission.Access)
 	s.keepCredential(admission, token, version)
 	s.auditSignIn("connect")

@@ -87,7 +87,8 @@ type Hub struct {
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
 	revocations   Revocations // nil: there are none
-	audit         *audit.Log  // nil: nothing is recorded
+	tokenIDs      tokenIDs
+	audit         *audit.Log // nil: nothing is recorded
 	otherWire     otherWireLog
 	recheck       clock.Timer // nil unless something is rechecked
 	recheckAccess bool

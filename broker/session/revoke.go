@@ -1,6 +1,8 @@
 package session
 
 import (
+	"sync"
+
 	"github.com/fitzwire/fitz/broker/auth"
 )
 
@@ -51,4 +53,39 @@ func (h *Hub) CloseRevoked(family uint32) (closed uint64) {
 		s.end(withdrawn(auth.ReasonRevoked))
 	}
 	return uint64(len(sessions))
+}
+
+// tokenIDs counts the admitted JWTs of each family, so that an operator learns when the revocation of
+// an id cannot match them.
+type tokenIDs struct {
+	mu       sync.Mutex
+	families map[uint32]TokenIDs
+}
+
+// TokenIDs is how many JWTs had an id, and how many had none.
+type TokenIDs struct{ Present, Absent uint64 }
+
+func (t *tokenIDs) count(admission auth.Admission) {
+	if admission.Expires.IsZero() { // no JWT
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.families == nil {
+		t.families = map[uint32]TokenIDs{}
+	}
+	seen := t.families[admission.Access.Family()]
+	if admission.TokenID != "" {
+		seen.Present++
+	} else {
+		seen.Absent++
+	}
+	t.families[admission.Access.Family()] = seen
+}
+
+// TokenIDs describes the JWTs with which a family's clients have connected.
+func (h *Hub) TokenIDs(family uint32) TokenIDs {
+	h.tokenIDs.mu.Lock()
+	defer h.tokenIDs.mu.Unlock()
+	return h.tokenIDs.families[family]
 }

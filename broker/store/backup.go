@@ -35,12 +35,10 @@ func (s *Store) writeCopy(ctx context.Context, w io.Writer, export *backup.Expor
 	if err := s.Available(Reading); err != nil {
 		return err
 	}
-	select {
-	case s.copying <- struct{}{}:
-		defer func() { <-s.copying }()
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := s.beginCopy(ctx, export != nil); err != nil {
+		return err
 	}
+	defer func() { <-s.copying }()
 	snapshot, err := s.FlushedSnapshot()
 	if err != nil {
 		return err
@@ -74,6 +72,21 @@ func (s *Store) writeCopy(ctx context.Context, w io.Writer, export *backup.Expor
 		return s.blameOwners(ctx, rows.source, reading, err)
 	}
 	return err
+}
+
+// beginCopy waits until no other copy runs. A waiting export is counted, because a family that moves is
+// down meanwhile.
+func (s *Store) beginCopy(ctx context.Context, isExport bool) error {
+	if isExport {
+		s.metrics.ExportsWaiting.Inc()
+		defer s.metrics.ExportsWaiting.Dec()
+	}
+	select {
+	case s.copying <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // untilError is a writer that fails once *err is set.

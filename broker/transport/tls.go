@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,6 +88,7 @@ type TLS struct {
 	base        *tls.Config // without client certificates
 	config      *tls.Config // of new connections
 	certificate *reload.Source[*tls.Certificate]
+	clientCAs   []*x509.Certificate // of the last load; loads never overlap
 }
 
 // ClientCAError is an error about the file that holds the certificates that sign those of clients.
@@ -153,9 +155,18 @@ func (t *TLS) parseCertificate(content [][]byte) (*tls.Certificate, error) {
 // parseClientCA makes a configuration of the certificates that sign those of clients. Sessions of TLS are not resumed with it: one that
 // is resumed would keep a client in that the certificates no longer vouch for.
 func (t *TLS) parseClientCA(content [][]byte) (*tls.Config, error) {
-	pool, err := parsePool(content[0])
+	authorities, err := parseAuthorities(content[0])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.options.ClientCAFile, err)
+	}
+	removed := func(old *x509.Certificate) bool { return !slices.ContainsFunc(authorities, old.Equal) }
+	if slices.ContainsFunc(t.clientCAs, removed) {
+		t.options.Log.Warn("a client CA is removed, but the connections that it has admitted stay open", "file", t.options.ClientCAFile)
+	}
+	t.clientCAs = authorities
+	pool := x509.NewCertPool()
+	for _, authority := range authorities {
+		pool.AddCert(authority)
 	}
 	config := t.base.Clone()
 	config.ClientCAs, config.ClientAuth, config.SessionTicketsDisabled = pool, tls.VerifyClientCertIfGiven, true
@@ -165,24 +176,21 @@ func (t *TLS) parseClientCA(content [][]byte) (*tls.Config, error) {
 	return config, nil
 }
 
-func parsePool(text []byte) (*x509.CertPool, error) {
-	pool := x509.NewCertPool()
-	found := 0
-	for rest := text; ; found++ {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			break
-		}
+func parseAuthorities(text []byte) (found []*x509.Certificate, err error) {
+	if string(text) == reload.NoAnchors {
+		return nil, nil
+	}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		certificate, err := x509.ParseCertificate(block.Bytes)
 		if block.Type != "CERTIFICATE" || err != nil {
-			return nil, fmt.Errorf("block %d is not a certificate", found+1)
+			return nil, fmt.Errorf("block %d is not a certificate", len(found)+1)
 		}
-		pool.AddCert(certificate)
+		found = append(found, certificate)
 	}
-	if found == 0 {
+	if len(found) == 0 {
 		return nil, errors.New("it contains no PEM certificate")
 	}
-	return pool, nil
+	return found, nil
 }
 
 // done notes a handshake that was completed.

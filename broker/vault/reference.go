@@ -43,6 +43,8 @@ type Reference struct {
 	KeyFile string
 	// DefaultName is the common name of a Certificate that has no name of its own.
 	DefaultName string
+	// Optional makes a missing Secret count as empty.
+	Optional bool
 
 	path, field string
 	params      url.Values

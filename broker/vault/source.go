@@ -1,7 +1,9 @@
 package vault
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -25,6 +27,8 @@ const (
 // snapshot is the result of a round.
 type snapshot struct {
 	contents map[string]string // by reference
+	// lack is why the contents are incomplete, or nil. They are offered all the same, and the round fails.
+	lack error
 	// until and lifetime are zero unless the content is a certificate that the store has signed.
 	until    time.Time
 	lifetime time.Duration
@@ -75,6 +79,7 @@ func (s *source) round(ctx context.Context) time.Duration {
 	if err == nil {
 		err = s.offer(next)
 		s.rejected = err != nil
+		err = cmp.Or(next.lack, err)
 	}
 	s.mu.Lock()
 	failed := s.failure != nil
@@ -125,10 +130,13 @@ func (s *source) fail(err error, lifetime time.Duration) time.Duration {
 	s.backoff = max(min(2*s.backoff, longest), pauseMin)
 	if now := s.clock.Now(); now >= s.nextLog {
 		s.nextLog = now.Add(logEvery)
-		if s.isLoaded() {
-			s.log.Warn("not renewed from the secret store, the previous content stays in service", "source", s.name, "error", err)
-		} else {
+		switch {
+		case !s.isLoaded():
 			s.log.Warn("waiting for the secret store", "source", s.name, "error", err)
+		case errors.Is(err, errAllRevoked):
+			s.log.Warn("the CAs from the secret store are withdrawn", "source", s.name, "error", err)
+		default:
+			s.log.Warn("not renewed from the secret store, the previous content stays in service", "source", s.name, "error", err)
 		}
 	}
 	return s.backoff

@@ -7,6 +7,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -76,7 +77,8 @@ func ReadOnce(ctx context.Context, o Options) (*Store, error) {
 		return nil, err
 	}
 	for _, source := range s.sources {
-		if source.current, _, err = source.fetch(ctx, false); err != nil {
+		source.current, _, err = source.fetch(ctx, false)
+		if err = cmp.Or(err, source.current.lack); err != nil {
 			return nil, fmt.Errorf("secret store: %s: %w", source.name, err)
 		}
 	}
@@ -119,9 +121,9 @@ func fetcher(login *session, c clock.Clock, references []Reference) fetchFunc {
 	}
 	return func(ctx context.Context, _ bool) (found snapshot, wait time.Duration, err error) {
 		if first.Kind == Issuers {
-			found.contents, err = readIssuers(ctx, login, first)
+			found, err = readIssuers(ctx, login, first)
 		} else {
-			found.contents, err = readSecret(ctx, login, references)
+			found, err = readSecret(ctx, login, references)
 		}
 		return found, forever, err
 	}

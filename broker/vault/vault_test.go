@@ -39,15 +39,13 @@ func untouched(t *testing.T) string {
 
 func TestLastContentStaysInServiceWhileTheStoreFails(t *testing.T) {
 	for want, fault := range map[string]func(*state){
-		"503 for secret/data/fitz: Vault is sealed":  func(s *state) { s.Sealed = true },
-		"404 for secret/data/fitz: nothing is there": func(s *state) { delete(s.Secrets, secretPath) },
-		`the field "hmac" is missing`:                func(s *state) { s.Secrets[secretPath] = vaulttest.Object{"hmac": nil} },
-		"502 for secret/data/fitz: Bad Gateway":      func(s *state) { s.Instead = answering(502, "<p>"+secretValue) },
-		"not the JSON of OpenBao":                    func(s *state) { s.Instead = answering(200, secretValue) },
-		"lacks the expected data":                    func(s *state) { s.Instead = answering(200, "{}") },
-		"answers 302":                                func(s *state) { s.Instead = redirecting(302, "") },
-		"redirects more than once":                   func(s *state) { s.Instead = redirecting(307, "") },
-		"cannot reach the store":                     func(s *state) { s.Instead = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } },
+		"503 for secret/data/fitz: Vault is sealed": func(s *state) { s.Sealed = true },
+		"502 for secret/data/fitz: Bad Gateway":     func(s *state) { s.Instead = answering(502, "<p>"+secretValue) },
+		"not the JSON of OpenBao":                   func(s *state) { s.Instead = answering(200, secretValue) },
+		"lacks the expected data":                   func(s *state) { s.Instead = answering(200, "{}") },
+		"answers 302":                               func(s *state) { s.Instead = redirecting(302, "") },
+		"redirects more than once":                  func(s *state) { s.Instead = redirecting(307, "") },
+		"cannot reach the store":                    func(s *state) { s.Instead = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } },
 	} {
 		t.Run(want, func(t *testing.T) {
 			h := newHarness(t, AuthAppRole, secretReference)
@@ -142,10 +140,48 @@ func TestFieldsOfASecretChangeTogether(t *testing.T) {
 	h.pass(0)
 	h.expectRequests("kv/tls", 1)
 	h.expectContent(keys, `{"keys":[]}`)
-	h.server.With(func(s *state) { s.Secrets["kv/tls"] = vaulttest.Object{"cert": "next"} })
+	h.server.With(func(s *state) { s.Secrets["kv/tls"] = vaulttest.Object{"cert": "next", "key": "its key", "data": ""} })
 	h.pass(time.Minute)
-	h.expectContent(cert, "c")
-	h.expectContent(key, "k")
+	h.expectRequests("kv/tls", 2)
+	h.expectContent(cert, "next")
+	h.expectContent(key, "its key")
+}
+
+// follow returns the text of a reference as a consumer of that kind has it.
+func (h *harness) follow(kind, reference string) *reload.Source[string] {
+	options := reload.Options{Clock: h.clock, Every: time.Hour, Kind: kind, Remote: h.store}
+	source, err := reload.Open(options, func(content [][]byte) (string, error) { return string(content[0]), nil }, 1<<10, reference)
+	if err != nil {
+		h.Fatal(err)
+	}
+	return source
+}
+
+func TestEachFieldBehavesLikeAFile(t *testing.T) {
+	const tokensReference, secondReference = "vault://secret/data/fitz#tokens", "vault://secret/data/fitz#second"
+	h := newHarness(t, AuthToken, secretReference, tokensReference, secondReference)
+	h.options.Config.References[2].Optional = true
+	h.put(vaulttest.Object{"hmac": secretValue, "tokens": "\ufeffann"})
+	h.pass(0)
+	hmac, tokens := h.follow(reload.KindHMACSecret, secretReference), h.follow(reload.KindAdminTokens, tokensReference)
+	second := h.follow(reload.KindHMACSecret, secondReference)
+	for _, step := range []struct {
+		fields                  vaulttest.Object
+		failure, tokens, second string
+	}{
+		{vaulttest.Object{"hmac": secretValue, "tokens": "\ufeffann"}, "", "ann", ""},
+		{vaulttest.Object{"hmac": secretValue, "tokens": "", "second": "two"}, "", "", "two"},
+		{vaulttest.Object{"hmac": nil, "tokens": "bob", "second": "two"}, `the field "hmac" is missing`, "bob", "two"},
+		{nil, "404 for secret/data/fitz: nothing is there", "bob", ""},
+		{vaulttest.Object{"hmac": secretValue, "tokens": "cy"}, "", "cy", ""},
+	} {
+		h.put(step.fields)
+		h.pass(time.Minute)
+		h.expectFailure(step.failure)
+		if hmac.Get() != secretValue || tokens.Get() != step.tokens || second.Get() != step.second {
+			t.Fatalf("%v gives %q, %q and %q", step.fields, hmac.Get(), tokens.Get(), second.Get())
+		}
+	}
 }
 
 func TestIssuersAreThoseThatCanSign(t *testing.T) {

@@ -3,6 +3,7 @@
 #
 #   fitzd cluster certs certs a b c
 #   mkdir secrets && openssl rand -hex 32 > secrets/hmac_secret && openssl rand -hex 32 > secrets/admin_token
+#   touch secrets/admin_tokens
 #   sudo chown 65532 certs/*/node.key
 #   docker compose run --rm a cluster init /var/lib/fitz/fitz-data
 #
@@ -19,7 +20,6 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 40s # above cluster_drain_calls_ms plus drain_grace_ms
   read_only: true
-  secrets: [hmac_secret, admin_token]
   environment:
     FITZ_CLUSTER_NODES: a=a:4193,b=b:4193,c=c:4193
     FITZ_CLUSTER_LISTEN: ":4193"
@@ -28,31 +28,30 @@ x-node: &node
     FITZ_CLUSTER_TLS_KEY: /etc/fitz/cluster/node.key
     FITZ_DATA_DIR: /var/lib/fitz/fitz-data
     FITZ_HMAC_SECRET_FILE: /run/secrets/hmac_secret
+    FITZ_HMAC_SECOND_SECRET_FILE: /run/secrets/hmac_second_secret # only during a rotation
     FITZ_FAMILY_MAP: acme=1
     FITZ_PROTECT_CONNECTORS: "true"
     FITZ_RECHECK_ACCESS: "true"
     FITZ_AUDIT: "true"
     FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+    FITZ_ADMIN_TOKENS_FILE: /run/secrets/admin_tokens
 
+# The secrets are mounted as a directory, because a mounted file does not follow a rename.
 services:
   a:
     <<: *node
     command: [--node, a]
     ports: ["127.0.0.1:4191:4191"]
-    volumes: ["a:/var/lib/fitz", "./certs/a:/etc/fitz/cluster:ro"]
+    volumes: ["a:/var/lib/fitz", "./certs/a:/etc/fitz/cluster:ro", "./secrets:/run/secrets:ro"]
   b:
     <<: *node
     command: [--node, b]
     ports: ["127.0.0.1:4291:4191"]
-    volumes: ["b:/var/lib/fitz", "./certs/b:/etc/fitz/cluster:ro"]
+    volumes: ["b:/var/lib/fitz", "./certs/b:/etc/fitz/cluster:ro", "./secrets:/run/secrets:ro"]
   c:
     <<: *node
     command: [--node, c]
     ports: ["127.0.0.1:4391:4191"]
-    volumes: ["c:/var/lib/fitz", "./certs/c:/etc/fitz/cluster:ro"]
+    volumes: ["c:/var/lib/fitz", "./certs/c:/etc/fitz/cluster:ro", "./secrets:/run/secrets:ro"]
 
 volumes: {a: {}, b: {}, c: {}}
-
-secrets:
-  hmac_secret: {file: ./secrets/hmac_secret}
-  admin_token: {file: ./secrets/admin_token}

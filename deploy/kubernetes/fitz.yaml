@@ -87,6 +87,7 @@ spec:
             - {name: FITZ_CLUSTER_TLS_KEY, value: /etc/fitz/secret/$(FITZ_NODE).key}
             - {name: FITZ_DATA_DIR, value: /var/lib/fitz/fitz-data}
             - {name: FITZ_HMAC_SECRET_FILE, value: /etc/fitz/secret/hmac_secret}
+            - {name: FITZ_HMAC_SECOND_SECRET_FILE, value: /etc/fitz/secret/hmac_second_secret} # only during a rotation
             - {name: FITZ_FAMILY_MAP, value: acme=1}
             - {name: FITZ_PROTECT_CONNECTORS, value: "true"}
             - {name: FITZ_RECHECK_ACCESS, value: "true"}
@@ -100,6 +101,7 @@ spec:
             - {name: admin, containerPort: 4192}
             - {name: cluster, containerPort: 4193}
           # Only readiness depends on the other nodes: restarting a node that has no leader would not help.
+          # /livez also answers while the start waits for a secret store, so that restarts do not lock its role.
           startupProbe: {httpGet: {path: /livez, port: admin}, periodSeconds: 2, failureThreshold: 300}
           livenessProbe: {httpGet: {path: /livez, port: admin}, periodSeconds: 10, timeoutSeconds: 5}
           # A node is ready once it has caught up, so an update or an eviction that waits for it keeps a majority.

@@ -12,7 +12,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer scrapes"
           description: >-
             The broker has exited or hangs, or Prometheus cannot reach its admin listener or has the wrong admin token. Look at the end of
-            the broker's log. After exit status 2, systemd does not restart it.
+            the broker's log. After exit status 2, systemd does not restart it. A broker that waits for its secret store answers only probes.
 
       - alert: FitzTargetsGone
         expr: count by (job) (last_over_time(fitz_ready[1d])) unless count by (job) (up)
@@ -189,11 +189,22 @@ groups:
           description: The keys that it has stay in service. After a rotation at the issuer new tokens are refused.
 
       - alert: FitzReloadFailed
-        expr: increase(fitz_reload_failures_total[1h]) > 0
+        expr: fitz_reload_rejected > 0
+        for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} did not take a changed {{ $labels.kind }}"
-          description: The previous content stays in service until the file is mended. The log says what is wrong; a restart would fail.
+          description: >-
+            The previous content stays in service until the file is fixed, including any token, key or principal that the change removes.
+            The log and fitz overview say what is wrong; a restart would fail.
+
+      - alert: FitzRotationUnfinished
+        expr: fitz_auth_second_secret > 0
+        for: 1d
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has accepted two HMAC secrets for a day"
+          description: The old secret still signs valid JWTs. Once every client has a new JWT, rename the second secret's file over the first.
 
       - alert: FitzCertificateEnds
         expr: >-
@@ -283,6 +294,24 @@ groups:
           description: >-
             It has reached its storage_quota, or the remaining space is reserved for other families; /v1/status says which. It can still read and delete.
             Have it delete data, raise its quota or enlarge the file system.
+
+      - alert: FitzFamilyFrozen
+        expr: fitz_family_frozen_with_data > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Family {{ $labels.family }} at {{ $labels.instance }} turns its clients away"
+          description: >-
+            A move or an import has not finished. If the family serves elsewhere, remove this copy with fitz family drop. Otherwise
+            finish the move, or abandon it with fitz family thaw. Never thaw both copies.
+
+      - alert: FitzExportWaits
+        expr: fitz_storage_exports_waiting > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "An export at {{ $labels.instance }} waits for a backup or another export"
+          description: A family that is being moved is down meanwhile. Stop the running fitz backup to let the export begin, and repeat the backup afterwards.
 
       - alert: FitzFlushSlow
         expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(fitz_storage_flush_seconds_bucket[5m]))) > 0.1
@@ -585,3 +614,11 @@ groups:
           description: >-
             The runner's log gives the reason, such as a secret that changed on one side only, or a wrong clock. Some senders
             never retry, so ask them to redeliver afterwards.
+
+      - alert: FitzConnectReloadFailed
+        expr: fitz_connect_reload_rejected > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The runner {{ $labels.instance }} did not take a changed file of {{ $labels.endpoint }}"
+          description: The endpoint keeps its previous secrets and certificates until the file is fixed. The runner's log says what is wrong.

@@ -52,6 +52,31 @@ tests:
           - {labels: '{alertname="FitzVaultFails"}', value: 1}
           - {labels: '{alertname="FitzVaultCertificateEnds"}', value: 1}
 
+  - name: a state that lasts alerts until it ends
+    interval: 1m
+    input_series:
+      - {series: 'fitz_reload_rejected{job="brokers", instance="a", kind="admin_tokens"}', values: 1x180 0x20}
+      - {series: 'fitz_connect_reload_rejected{job="fitz-connect", instance="r", endpoint="e"}', values: 1x180 0x20}
+      - {series: 'fitz_family_frozen_with_data{job="brokers", instance="a", family="1"}', values: 1x180 0x20}
+      - {series: 'fitz_family_frozen{job="brokers", instance="a", family="1"}', values: 1x200}
+      - {series: 'fitz_storage_exports_waiting{job="brokers", instance="a"}', values: 1x180 0x20}
+      - {series: 'fitz_auth_second_secret{job="brokers", instance="a"}', values: 1x1500}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 180m
+        exp_samples:
+          - {labels: '{alertname="FitzReloadFailed"}', value: 1}
+          - {labels: '{alertname="FitzConnectReloadFailed"}', value: 1}
+          - {labels: '{alertname="FitzFamilyFrozen"}', value: 1}
+          - {labels: '{alertname="FitzExportWaits"}', value: 1}
+      - expr: *firing
+        eval_time: 185m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 1450m
+        exp_samples:
+          - {labels: '{alertname="FitzRotationUnfinished"}', value: 1}
+
   - name: one finding of corruption pages until the broker is restarted
     interval: 1m
     input_series:

@@ -15,6 +15,16 @@ func Secret(content []byte) (secret []byte, warning string) {
 	return secret, SecretWarning(secret)
 }
 
+// Blank reports whether content is what an editor or a shell leaves in an emptied file: nothing but a
+// byte order mark, white space and quotes, in any encoding.
+func Blank(content []byte) bool {
+	text, err := Text(content)
+	if err != nil {
+		text = content
+	}
+	return len(bytes.TrimFunc(text, func(r rune) bool { return invisible(r) || r == 0 || r == '"' || r == '\'' })) == 0
+}
+
 // SecretWarning names the bytes that an editor or a shell probably added to a secret, or returns "" if there are none.
 // It reveals nothing else of the secret. A binary secret gets no warning.
 func SecretWarning(secret []byte) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/input"
 )
 
 var retentionKey = GroupRetention + "/" + settings.SettingStreamRetention.Name
@@ -91,10 +92,25 @@ func (d Digests) addAuthentication(c *config.Config, remote reload.Remote) {
 	if c.AdminTokensFile != "" {
 		d.add(GroupAuthentication, settings.SettingAdminTokensFile.Name, content("", c.AdminTokensFile))
 	}
+	// These are omitted at their defaults, so that a node agrees with one of a release that lacks them.
+	if a.HMACSecondSecretFile != "" {
+		if second := content("", a.HMACSecondSecretFile); second != unreadable && !input.Blank([]byte(second)) {
+			d.add(GroupAuthentication, settings.SettingHmacSecondSecretFile.Name, second)
+		}
+	}
+	if a.TokenIDClaim != "" && a.TokenIDClaim != settings.SettingTokenIDClaim.Default {
+		d.add(GroupAuthentication, settings.SettingTokenIDClaim.Name, a.TokenIDClaim)
+	}
+	if len(a.TokenTypes) > 0 {
+		d.add(GroupAuthentication, settings.SettingTokenTypes.Name, setText(a.TokenTypes))
+	}
 	if a.ProtectConnectors {
 		d.add(GroupAuthentication, settings.SettingProtectConnectors.Name, "true")
 	}
 }
+
+// unreadable stands for the content of a file that cannot be read.
+const unreadable = "\x00unreadable"
 
 // fileContent returns the text of a file without its last line breaks, or else value. An unreadable file
 // differs from every readable one.
@@ -104,7 +120,7 @@ func fileContent(value, file string) string {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return "\x00unreadable"
+		return unreadable
 	}
 	return strings.TrimRight(string(text), "\r\n")
 }

@@ -2,6 +2,7 @@ package certs_test
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/cluster/certs"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
@@ -166,5 +168,65 @@ func TestReplacedCertificateIsUsedOnlyIfValid(t *testing.T) {
 	issue(t, dir, now, "a")
 	if current().Certificates[0].Leaf.Equal(first.Certificates[0].Leaf) {
 		t.Error("the new certificate is not in use")
+	}
+}
+
+// The steps are those of the manual. After each change on one node, every link can be opened again.
+func TestCAIsReplacedWithoutAFailedHandshake(t *testing.T) {
+	c, names := clock.NewManual(now), []string{"a", "b", "c"}
+	dir := issue(t, t.TempDir(), now, names...)
+	next := issue(t, t.TempDir(), now, names...)
+	leaked := open(t, dir, "a", clock.NewManual(now))
+	nodes := map[string]*certs.Source{}
+	for _, name := range names {
+		nodes[name] = open(t, dir, name, c)
+	}
+	for _, step := range []func(own, issued config.ClusterTLS) error{
+		func(own, issued config.ClusterTLS) error {
+			appendFile(t, own.CAFile, issued.CAFile)
+			return nil
+		},
+		func(own, issued config.ClusterTLS) error {
+			return errors.Join(os.Rename(issued.CertFile, own.CertFile), os.Rename(issued.KeyFile, own.KeyFile))
+		},
+		func(own, issued config.ClusterTLS) error { return os.Rename(issued.CAFile, own.CAFile) },
+	} {
+		for i, name := range names {
+			if err := step(certs.Files(dir, name), certs.Files(next, name)); err != nil {
+				t.Fatal(err)
+			}
+			c.Advance(settings.FileCheckMs * time.Millisecond)
+			for _, other := range []string{names[(i+1)%3], names[(i+2)%3]} {
+				if err := errors.Join(handshake(nodes[name], nodes[other], other), handshake(nodes[other], nodes[name], name)); err != nil {
+					t.Fatalf("%s and %s: %v", name, other, err)
+				}
+			}
+		}
+	}
+	if trusts(nodes["b"], leaked) {
+		t.Error("the old CA is still trusted")
+	}
+}
+
+func trusts(node, other *certs.Source) bool {
+	_, err := other.Config().Certificates[0].Leaf.Verify(x509.VerifyOptions{Roots: node.Config().ClientCAs, CurrentTime: now})
+	return err == nil
+}
+
+func TestNodeWhoseCAsAreAllRevokedTrustsNobody(t *testing.T) {
+	c := clock.NewManual(now)
+	dir := issue(t, t.TempDir(), now, "a", "b")
+	a, b := open(t, dir, "a", c), open(t, dir, "b", c)
+	for _, step := range []struct {
+		content string
+		trusts  bool
+	}{{"", true}, {reload.NoAnchors, false}} {
+		if err := os.WriteFile(certs.Files(dir, "a").CAFile, []byte(step.content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c.Advance(settings.FileCheckMs * time.Millisecond)
+		if trusts(a, b) != step.trusts {
+			t.Errorf("with %q, the other node is trusted: %t", step.content, !step.trusts)
+		}
 	}
 }

@@ -17,13 +17,14 @@ import (
 // fileMax limits the size of each PEM file, in bytes.
 const fileMax = 1 << 20
 
-// Options name a node and its files. Log and Remote may be nil.
+// Options name a node and its files. Log, Remote and Set may be nil.
 type Options struct {
 	Node   string
 	Files  config.ClusterTLS
 	Clock  clock.Clock
 	Log    *slog.Logger
 	Remote reload.Remote
+	Set    *reload.Set
 }
 
 // Source is a node's TLS configuration, which follows its files. It is safe for concurrent use.
@@ -33,7 +34,7 @@ type Source struct{ files *reload.Source[*tls.Config] }
 // the same checks is logged, and the previous content stays in use.
 func Open(o Options) (*Source, error) {
 	reloading := reload.Options{Clock: o.Clock, Every: settings.FileCheckMs * time.Millisecond, Log: o.Log, Kind: reload.KindCertificate}
-	reloading.Remote = o.Remote
+	reloading.Remote, reloading.Set = o.Remote, o.Set
 	files, err := reload.Open(reloading, o.parse, fileMax, o.Files.CAFile, o.Files.CertFile, o.Files.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS between nodes: %w", err)
@@ -46,7 +47,8 @@ func (s *Source) Config() *tls.Config { return s.files.Get() }
 
 func (o Options) parse(content [][]byte) (*tls.Config, error) {
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(content[0]) {
+	withdrawn := string(content[0]) == reload.NoAnchors // no new link is then accepted
+	if !roots.AppendCertsFromPEM(content[0]) && !withdrawn {
 		return nil, fmt.Errorf("%s contains no PEM certificate", o.Files.CAFile)
 	}
 	pair, err := tls.X509KeyPair(content[1], content[2])
@@ -61,7 +63,7 @@ func (o Options) parse(content [][]byte) (*tls.Config, error) {
 	for _, usage := range usages { // Verify accepts a certificate that has any one of several usages
 		_, err := pair.Leaf.Verify(x509.VerifyOptions{
 			Roots: roots, Intermediates: intermediates, CurrentTime: o.Clock.Wall(), KeyUsages: []x509.ExtKeyUsage{usage}})
-		if err != nil {
+		if err != nil && !withdrawn {
 			return nil, fmt.Errorf("%s is not a valid server and client certificate of the CA in %s: %w", o.Files.CertFile, o.Files.CAFile, err)
 		}
 	}

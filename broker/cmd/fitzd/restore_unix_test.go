@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,9 @@ func TestEncryptedBackupIsRestoredOnlyWholeAndWithItsKey(t *testing.T) {
 			if code != program.ExitDone || !strings.Contains(stdout, "queue: 5 messages") {
 				t.Errorf("%s: exit %d: %s%s", name, code, stdout, stderr)
 			}
+			if strings.Contains(stderr, "the backup is not encrypted") != (name == "not encrypted") {
+				t.Errorf("%s: %q", name, stderr)
+			}
 			continue
 		}
 		oneLine := strings.Count(stderr, "\n") == 1 && !strings.Contains(stderr, key.String()[20:50])
@@ -97,5 +101,41 @@ func TestEncryptedBackupIsRestoredOnlyWholeAndWithItsKey(t *testing.T) {
 		if left, _ := os.ReadDir(dir); len(left) > 0 {
 			t.Errorf("%s: %v is left", name, left)
 		}
+	}
+}
+
+func (p *process) revoke(query string) {
+	p.Helper()
+	request, _ := http.NewRequest(http.MethodPost, "http://"+p.addresses["admin"]+settings.AdminPathRevocationAdd+"?claim=sub&"+query, nil)
+	request.Header.Set("Authorization", "Bearer "+adminToken)
+	response, err := http.DefaultClient.Do(request)
+	if err != nil || response.Body.Close() != nil || response.StatusCode != http.StatusOK {
+		p.Fatal(response, err)
+	}
+}
+
+func TestRestoreCarriesRevocationsOverOrSaysThatTheyAreLost(t *testing.T) {
+	old := filepath.Join(t.TempDir(), "data")
+	p := serve(t, fault{}, old, "--families", "2")
+	p.revoke("family=1&value=early")
+	p.revoke("family=1&value=extended&seconds=3600")
+	_, plain := admin(t, p.addresses["admin"], settings.AdminPathBackup)
+	p.revoke("family=1&value=extended")
+	p.revoke("family=2&value=late")
+	backup, dir := written(t, "backup", string(plain)), filepath.Join(t.TempDir(), "restored")
+	p.kill()
+
+	expect(t, program.ExitDone, "revocations made after this backup are lost", "restore", backup, filepath.Join(t.TempDir(), "plain"))
+	expect(t, program.ExitFailed, "is not a data directory", "restore", backup, dir, "--revocations-from", t.TempDir())
+	code, stdout, stderr := command(t, "restore", backup, dir, "--revocations-from", old)
+	const carried = `carried over: the revocation of sub "extended" in family 1, until it is undone
+carried over: the revocation of sub "late" in family 2, until it is undone
+`
+	if code != program.ExitDone || !strings.HasPrefix(stdout, carried) || !strings.Contains(stdout, "access: 3 revocations") {
+		t.Fatalf("exit %d: %s%s", code, stdout, stderr)
+	}
+	p = serve(t, fault{}, dir, "--families", "2")
+	if _, listed := admin(t, p.addresses["admin"], settings.AdminPathRevocations+"?family=2"); !bytes.Contains(listed, []byte("late")) {
+		t.Errorf("%s", listed)
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,6 +22,7 @@ import (
 	"github.com/fitzwire/fitz/broker/vault/vaulttest"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 const signedCertificate = "vault://pki/sign/fitz?common_name=fitz.example.com"
@@ -97,11 +101,14 @@ func TestBrokerServesWhatTheSecretStoreHoldsAndReportsAnOutage(t *testing.T) {
 	store.With(func(s *vaulttest.State) { s.Sealed = false })
 	p.awaitPage(settings.AdminPathMetrics, `fitz_reload_failures_total{kind="admin_tokens"} 1`)
 	p.awaitPage(settings.AdminPathOverview, "content is rejected")
+	p.awaitPage(settings.AdminPathOverview, "admin_tokens is not reloaded")
 	if !admits("next-token-that-is-secret") {
 		t.Error("invalid content has replaced the tokens")
 	}
 	put("last-token-that-is-secret")
 	p.awaitPage(settings.AdminPathMetrics, `fitz_vault_failing{source="vault://secret/data/fitz"} 0`)
+	store.With(func(s *vaulttest.State) { s.Secrets["secret/data/fitz"] = vaulttest.Object{"admins": ""} })
+	p.eventually("withdrawn the last token", func() bool { return !admits("last-token-that-is-secret") })
 	p.stop()
 	if strings.Contains(p.log.String(), "that-is-secret") {
 		t.Errorf("the log has a secret:\n%s", &p.log)
@@ -118,6 +125,119 @@ func TestSignalEndsTheWaitForTheSecretStore(t *testing.T) {
 		p.stop()
 	}
 	expect(t, program.ExitConfig, "Vault is sealed", append(flags, "--check-config")...)
+}
+
+// A restart would send a rejected secret ID again, so neither systemd nor a probe may find the waiting broker dead.
+func TestBrokerThatWaitsForTheSecretStoreIsAlive(t *testing.T) {
+	for name, scheme := range map[string]string{"single broker": "https", "node": "http"} {
+		t.Run(name, func(t *testing.T) {
+			store, flags := mockVault(t)
+			store.With(func(s *vaulttest.State) { s.Credential = "another-secret-id" })
+			list := nodeList(t)
+			_, address, _ := strings.Cut(nodeList(t), "c=") // a free one
+			listener := "{transport: admin, address: '" + address + "'}"
+			if scheme == "https" {
+				listener = "{transport: admin, address: '" + address + "', tls: {cert: '" + signedCertificate + "'}}"
+			}
+			flags = append(flags, "--config", written(t, "fitz.yaml", "listeners: ["+listener+"]"), "--admin", "off", "--http", "off",
+				"--tcp", "127.0.0.1:0", "--tls-cert", signedCertificate, "--data-dir", filepath.Join(t.TempDir(), "data"))
+			if name == "node" {
+				flags = append(flags, list, "--node", "a")
+			}
+			manager, socket := serviceManager(t)
+			env := map[string]string{"NOTIFY_SOCKET": socket, settings.SettingAdminToken.Env: adminToken}
+			var stderr output
+			signals, ended := make(chan os.Signal, 1), make(chan int, 1)
+			go func() {
+				ended <- run(flags, func(name string) string { return env[name] }, io.Discard, &stderr, signals)
+			}()
+			defer func() {
+				signals <- syscall.SIGTERM
+				if code := <-ended; code != program.ExitDone {
+					t.Errorf("exit %d:\n%s", code, &stderr)
+				}
+			}()
+			if report := manager(); !strings.HasPrefix(report, "EXTEND_TIMEOUT_USEC=") {
+				t.Fatalf("the first report is %q", report)
+			}
+			probe := func(path string, want int) {
+				t.Helper()
+				client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+				response, err := client.Get(scheme + "://" + address + path)
+				if err != nil || response.Body.Close() != nil || response.StatusCode != want {
+					t.Fatalf("%s: %v, %v; want %d\n%s", path, response, err, want, &stderr)
+				}
+			}
+			probe(settings.AdminPathLivez, http.StatusOK)
+			for _, path := range []string{settings.AdminPathReadyz, settings.AdminPathStartupz, settings.AdminPathStatus} {
+				probe(path, http.StatusServiceUnavailable)
+			}
+			if err := os.Rename(written(t, "id", "another-secret-id"), store.CredentialFile); err != nil {
+				t.Fatal(err)
+			}
+			for report := ""; report != "READY=1"; report = manager() {
+			}
+			probe(settings.AdminPathLivez, http.StatusOK)
+			probe(settings.AdminPathStatus, http.StatusUnauthorized) // the admin interface has the socket
+		})
+	}
+}
+
+// serviceManager listens as systemd does. next waits for a report.
+func serviceManager(t *testing.T) (next func() string, socket string) {
+	dir, err := os.MkdirTemp("", "sd") // that of the test may be too long for a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	socket = filepath.Join(dir, "notify")
+	conn, err := net.ListenPacket("unixgram", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return func() string {
+		report := make([]byte, 256)
+		_ = conn.SetDeadline(time.Now().Add(patience))
+		n, _, err := conn.ReadFrom(report)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(report[:n])
+	}, socket
+}
+
+func TestRevokingTheOnlyCAOfAMountWithdrawsIt(t *testing.T) {
+	t.Parallel()
+	store, flags := mockVault(t)
+	client, err := devcert.New("clients")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := client.Issue(devcert.Leaf{Name: "client", Client: true})
+	certificate, invalid := pair.TLS()
+	if err := errors.Join(err, invalid); err != nil {
+		t.Fatal(err)
+	}
+	issuer := vaulttest.Object{"certificate": string(client.PEM()), "key_id": "key"}
+	store.With(func(s *vaulttest.State) {
+		s.Issuers, s.NotAfter = map[string]vaulttest.Object{"only": issuer}, time.Now().Add(time.Hour)
+	})
+	p := launch(t, fault{}, t.TempDir(), append(flags, "--tls-cert", signedCertificate, "--tls-client-ca", "vault://pki/issuers",
+		"--tls-client-auth", "required")...).await()
+	admitted := func() bool { // with TLS 1.2, the handshake includes the server's verdict
+		conn, err := tls.Dial("tcp", p.addresses["tcp"], &tls.Config{
+			RootCAs: store.Roots, ServerName: "fitz.example.com", MaxVersion: tls.VersionTLS12, Certificates: []tls.Certificate{certificate},
+		})
+		return err == nil && conn.Close() == nil
+	}
+	p.eventually("admitted", admitted)
+	store.With(func(*vaulttest.State) { issuer["revoked"] = true })
+	p.awaitPage(settings.AdminPathMetrics, `fitz_vault_failing{source="vault://pki/issuers"} 1`)
+	if admitted() {
+		t.Errorf("the revoked CA is trusted:\n%s", &p.log)
+	}
+	p.awaitLog("the CAs from the secret store are withdrawn")
 }
 
 // Each setting is loaded and validated as its file would be, and a broker that stops leaves no task behind.

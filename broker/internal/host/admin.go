@@ -26,6 +26,7 @@ func (a *Acceptor) AdminOptions(d *Door) admin.Options {
 
 // ServeAdmin serves an admin listener. It counts the requests, so that the store is not closed under one.
 func (a *Acceptor) ServeAdmin(listener net.Listener, handler http.Handler) {
+	a.Host.StandIn.stop()
 	a.admins = append(a.admins, a.serveHTTP(adminListener{listener}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// With a long send buffer a write resumes only after megabytes, so a slow reader would seem to have stalled.
 		transport.LimitUnsent(Accepted(r.Context()).Raw(), bounds.SessionUnsentBytes)

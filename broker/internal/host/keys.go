@@ -133,7 +133,17 @@ func (h *Host) openAdminToken() error {
 // reloading reports how files of a kind are kept in step.
 func (h *Host) reloading(kind string) reload.Options {
 	o := reload.Options{Clock: h.Clock, Every: settings.FileCheckMs * time.Millisecond, Log: h.Log, Kind: kind, Remote: h.Remote()}
+	o.Set = h.Files
 	return o.Counted(h.metrics.reload)
+}
+
+// sampleFiles sets the gauge of rejected files.
+func (h *Host) sampleFiles() {
+	rejections := h.Files.Rejections()
+	for _, kind := range reload.Kinds {
+		rejected := slices.ContainsFunc(rejections, func(r reload.Rejection) bool { return r.Kind == kind })
+		h.metrics.reload.Rejected.WithLabelValues(kind).Set(Flag(rejected))
+	}
 }
 
 // refreshKeys keeps the key sets current until the host's acceptor stops.
@@ -156,7 +166,7 @@ func (h *Host) openClientAuth(listeners []config.Listener) (err error) {
 	}
 	options := auth.Options{
 		Config: c.Auth, Limits: c.Limits, Clock: h.Clock, Log: h.Log, Metrics: h.metrics.Auth, Reload: h.metrics.reload,
-		Remote: h.Remote(), FetchLater: true, VerifyOnly: !uses(config.AuthToken),
+		Files: h.Files, Remote: h.Remote(), FetchLater: true, VerifyOnly: !uses(config.AuthToken),
 	}
 	if uses(config.AuthToken) || uses(config.AuthPeer) && c.Auth.HasKeys() {
 		if h.keys.authority, err = auth.New(options); err != nil {

@@ -23,6 +23,9 @@ const portAttempts = 16
 
 // openSockets binds a listener of the configuration. at is that listener, or the same with one address of its host.
 func (h *Host) openSockets(ctx context.Context, l, at config.Listener) ([]net.Listener, error) {
+	if sockets := h.StandIn.take(l); sockets != nil {
+		return sockets, nil
+	}
 	switch {
 	case l.Transport == config.TransportQUIC:
 		return h.openQUIC(ctx, l, at)

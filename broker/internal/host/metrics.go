@@ -100,6 +100,7 @@ func (o *Metrics) Gather() ([]*dto.MetricFamily, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.host.sampleVault()
+	o.host.sampleFiles()
 	o.Broker.Ready.Set(Flag(o.Sample()))
 	if o.droppedLines != nil {
 		n := o.droppedLines()

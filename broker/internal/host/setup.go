@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/broker/vault"
@@ -27,13 +28,15 @@ type Setup struct {
 	Doors     []*Door
 	Addresses map[string]string
 	Vault     *vault.Store // nil without a secret store
+	Files     *reload.Set  // the credentials that follow their files
+	StandIn   *StandIn     // nil unless the program has waited for the secret store
 }
 
 // NewSetup returns the setup of a broker without options.
 func NewSetup(c *config.Config) Setup {
 	return Setup{
 		Config: c, Clock: clock.System(), Log: slog.New(slog.DiscardHandler), ListenTCP: listenTCP,
-		Addresses: map[string]string{},
+		Addresses: map[string]string{}, Files: &reload.Set{},
 	}
 }
 

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,8 +102,14 @@ func (in *instance) revoke(target revocation.Target, duration time.Duration) (ad
 	if err != nil {
 		return adminapi.Revoked{}, err
 	}
-	return adminapi.Revoked{
+	revoked := adminapi.Revoked{
 		Revocation: stored, Sessions: in.hub.CloseRevoked(target.Family),
 		Durable: in.store.Status().Kind != config.StorageMemory,
-	}, nil
+	}
+	if target.Claim == revocation.TokenID {
+		seen := in.hub.TokenIDs(target.Family)
+		claim := cmp.Or(in.Config.Auth.TokenIDClaim, settings.SettingTokenIDClaim.Default)
+		revoked.TokenIds = adminapi.TokenIds{Claim: claim, Present: seen.Present, Absent: seen.Absent}
+	}
+	return revoked, nil
 }

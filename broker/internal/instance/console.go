@@ -26,6 +26,7 @@ func (in *instance) console() admin.Console {
 func (in *instance) overview() adminapi.Overview {
 	facts := overview.Facts{
 		Status: in.Status(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
+		Rejected:        in.host.Files.Rejections(),
 		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
 		Stranded: in.queue.StrandedQueues(),
 		Usage: func(family uint32, use func(name string, used, limit int64)) {

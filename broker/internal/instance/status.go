@@ -105,6 +105,7 @@ func (in *instance) sampleTenants() {
 		m.FamilyStorageBytes.WithLabelValues(family).Set(float64(t.StorageBytes))
 		m.FamilyStorageQuotaBytes.WithLabelValues(family).Set(float64(t.StorageQuotaBytes))
 		m.FamilyFrozen.WithLabelValues(family).Set(host.Flag(t.Frozen || t.Importing))
+		m.FamilyFrozenWithData.WithLabelValues(family).Set(host.Flag(t.Frozen && !t.Empty || t.Importing))
 		m.FamilyStorageFull.WithLabelValues(family).Set(host.Flag(t.StorageProblem != ""))
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/consumer"
 	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/vault"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -33,6 +34,7 @@ type Facts struct {
 	Usage                  func(family uint32, use func(name string, used, limit int64))
 	Cluster                adminapi.Cluster
 	Vault                  []vault.Status
+	Rejected               []reload.Rejection
 	Now                    time.Time
 	WithDeadLetters        []uint32 // families
 	Failing                []queue.Failing
@@ -56,6 +58,7 @@ func Of(f *Facts) adminapi.Overview {
 	expired, notRenewed := vaultFindings(f.Vault, f.Now)
 	o.Findings = append([]adminapi.Finding{}, slices.Concat( // never nil, which JSON would show as null
 		expired, findingsOf(&f.Status, o.Limits, f.WithDeadLetters, f.Cluster.Nodes), notRenewed,
+		rejectionFindings(f.Rejected),
 		differenceFindings(f.Cluster), failingFindings(f.Failing), strandedFindings(f.Stranded),
 		consumerFindings(f.Stopped, f.NearRetention),
 	)...)
@@ -172,6 +175,17 @@ func vaultFindings(statuses []vault.Status, now time.Time) (critical, warnings [
 		warnings = append(warnings, f)
 	}
 	return critical, warnings
+}
+
+// rejectionFindings returns a warning for each rejected file. Listeners may share one.
+func rejectionFindings(rejected []reload.Rejection) (found []adminapi.Finding) {
+	for _, r := range rejected {
+		f := newWarning(adminapi.FindingKindState, fmt.Sprintf("%s is not reloaded, the previous content stays in service: %v", r.Kind, r.Err))
+		if !slices.Contains(found, f) {
+			found = append(found, f)
+		}
+	}
+	return found
 }
 
 // failingFindings returns the warnings about failing queues.

@@ -17,24 +17,17 @@ import (
 	"github.com/fitzwire/fitz/broker/cluster"
 	"github.com/fitzwire/fitz/broker/cluster/certs"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/broker/vault"
 )
 
 // startNode starts a cluster node. It reads the certificates first, so that a wrong one leaves the directory alone.
-func startNode(ctx context.Context, c *config.Config, dir disk.Options, options []broker.Option) (_ server, err error) {
-	secrets, err := openVault(ctx, c, dir.Log, vault.Open)
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			secrets.Close()
-		}
-	}()
-	options = append(options, broker.WithVault(secrets))
-	links, err := nodeTLS(c, dir.Log, secrets)
+func startNode(ctx context.Context, c *config.Config, dir disk.Options, secrets *vault.Store, options []broker.Option) (server, error) {
+	files := &reload.Set{}
+	options = append(options, broker.WithFiles(files))
+	links, err := nodeTLS(c, dir.Log, secrets, files)
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +54,11 @@ func openVault(
 }
 
 // nodeTLS opens the certificates for the links between nodes. The function is nil if there are none.
-func nodeTLS(c *config.Config, log *slog.Logger, secrets *vault.Store) (func() *tls.Config, error) {
+func nodeTLS(c *config.Config, log *slog.Logger, secrets *vault.Store, files *reload.Set) (func() *tls.Config, error) {
 	if c.Cluster == nil || c.Cluster.TLS == nil {
 		return nil, nil
 	}
-	options := certs.Options{Node: c.Cluster.Node, Files: *c.Cluster.TLS, Clock: clock.System(), Log: log}
+	options := certs.Options{Node: c.Cluster.Node, Files: *c.Cluster.TLS, Clock: clock.System(), Log: log, Set: files}
 	if secrets != nil {
 		options.Remote = secrets
 	}
@@ -102,6 +95,7 @@ func initCluster(dir disk.Options, recovering bool, stdout io.Writer) error {
 		}
 		found = cluster.Recover
 		warning = "Writes that the old cluster acknowledged may be missing. Never start its other nodes on their old directories.\n" +
+			"Repeat the revocations that fitz token revocations no longer lists.\n" +
 			"The cluster serves once a majority of its nodes has joined.\n"
 	}
 	engine, err := disk.Open(dir)

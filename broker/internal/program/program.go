@@ -2,6 +2,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,8 +89,8 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	if opens || action == config.Serve && c.Storage == config.StorageLocal {
 		disk.AwaitEnd(c.DataDir) // of a broker that has just been killed
 	}
-	if action == config.Salvage {
-		disk.AwaitEnd(c.SalvageFrom)
+	if old := cmp.Or(c.SalvageFrom, c.RevocationsFrom); old != "" {
+		disk.AwaitEnd(old)
 	}
 	if action == config.Serve && c.ExitWithStdin {
 		var stop func()
@@ -149,7 +150,7 @@ func Signals() <-chan os.Signal {
 func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) int {
 	secrets, err := openVault(context.Background(), c, log, vault.ReadOnce)
 	if err == nil {
-		_, linksErr := nodeTLS(c, log, secrets)
+		_, linksErr := nodeTLS(c, log, secrets, nil)
 		options := append([]broker.Option{broker.WithLog(log), broker.WithVault(secrets)}, p.Options...)
 		err = errors.Join(linksErr, broker.Check(c, options...))
 	}
@@ -178,10 +179,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 		broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory(), broker.WithQUIC(quic.Listen),
 	}, p.Options...)
 	b, first, err := start(signals, func(ctx context.Context) (server, error) {
-		if c.Cluster != nil {
-			return startNode(ctx, c, dir, options)
-		}
-		return broker.Start(ctx, c, append(onDisk(dir), options...)...)
+		return openServer(ctx, c, dir, manager, options)
 	})
 	if errors.Is(err, context.Canceled) {
 		log.Info("stopped")

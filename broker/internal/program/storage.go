@@ -69,12 +69,22 @@ func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
 		}
 		identities = append(identities, more...)
 	}
+	revocations, err := readRevocations(c.RevocationsFrom, dir)
+	if err != nil {
+		return err
+	}
 	plain, err := encryption.Decrypt(from, identities)
 	if err == nil {
-		err = disk.Restore(dir, plain)
+		if encryption.KeysUnused(plain) {
+			dir.Log.Warn("the backup is not encrypted, so --age-identity-file is not used", "file", c.Backup)
+		}
+		err = disk.Restore(dir, plain, revocations.amend)
 	}
 	if err != nil {
 		return fmt.Errorf("%s is not restored: %w", c.Backup, err)
+	}
+	if err := revocations.report(stdout); err != nil {
+		return err
 	}
 	return checkData(c, dir, stdout)
 }
@@ -88,6 +98,8 @@ func salvage(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	}}.Run(dir)
 	if err == nil && losses == 0 {
 		fmt.Fprintln(out, "nothing is lost")
+	} else if err == nil {
+		fmt.Fprintln(out, "repeat the revocations that fitz token revocations no longer lists")
 	}
 	if err = cmp.Or(err, out.Flush()); err != nil {
 		return fmt.Errorf("%s is not salvaged: %w", c.SalvageFrom, err)

@@ -14,9 +14,28 @@ import (
 )
 
 // Restore makes a data directory of a backup, in the latest format and with a new identity. The directory holds no data before, and
-// none after an error.
-func Restore(o Options, from io.Reader) error {
-	return create(o, func(e *engine) error { return e.fill(from) })
+// none after an error. Each amendment gets the restored rows, and returns changes that are stored before the directory can be used.
+func Restore(o Options, from io.Reader, amendments ...Amendment) error {
+	return create(o, func(e *engine) error { return e.fill(from, amendments) })
+}
+
+// Amendment returns the changes to make to restored data.
+type Amendment func(restored store.Source) (store.Batch, error)
+
+// Read calls read with the rows of a directory that no broker uses, and changes nothing. Unlike Check, it neither migrates them nor
+// minds corruption in table files that read does not reach.
+func Read(o Options, read func(store.Source) error) error {
+	e, err := own(o, false, func(e *engine) error {
+		exists, err := e.verify()
+		if err == nil && !exists {
+			return fmt.Errorf("%s is not a data directory", e.Dir)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return errors.Join(read(e), e.Close())
 }
 
 // create makes a data directory with fill.
@@ -41,7 +60,7 @@ func create(o Options, fill func(*engine) error) error {
 	return err
 }
 
-func (e *engine) fill(from io.Reader) error {
+func (e *engine) fill(from io.Reader, amendments []Amendment) error {
 	r, err := backup.NewReader(from)
 	if err != nil {
 		return err
@@ -57,6 +76,15 @@ func (e *engine) fill(from io.Reader) error {
 	}
 	if err := e.migration().Run(r.Format, func() error { return nil }); err != nil {
 		return err
+	}
+	for _, amend := range amendments {
+		changes, err := amend(e)
+		if err == nil {
+			err = e.Apply([]store.Batch{changes}, false)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return e.markRestored()
 }

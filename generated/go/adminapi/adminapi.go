@@ -1269,6 +1269,19 @@ type Revoked struct {
 	Sessions uint64 `json:"sessions"`
 	// False if the storage is memory, so that a restart undoes the revocation.
 	Durable bool `json:"durable"`
+	// Only for a token id: whether the family's JWTs have one.
+	TokenIds TokenIds `json:"token_ids,omitempty,omitzero"`
+}
+
+// TokenIds is an object: how many of the JWTs that a family's clients have connected with had an id, since the broker
+// started or became the leader.
+type TokenIds struct {
+	// The setting token_id_claim.
+	Claim string `json:"claim"`
+	// JWTs with an id.
+	Present uint64 `json:"present"`
+	// JWTs without one, which only a revocation of their subject covers.
+	Absent uint64 `json:"absent"`
 }
 
 // PageAccess is an object: how the live page gets a session.

@@ -38,6 +38,9 @@ type Broker struct {
 	// FamilyFrozen is fitz_family_frozen: 1 while a family turns its clients away, because it is frozen or being imported;
 	// labels: family.
 	FamilyFrozen *prometheus.GaugeVec
+	// FamilyFrozenWithData is fitz_family_frozen_with_data: 1 while a family is being imported, or is frozen and has data.
+	// A family that has moved away and is dropped has 0; labels: family.
+	FamilyFrozenWithData *prometheus.GaugeVec
 	// FamilyStorageFull is fitz_family_storage_full: 1 while a family cannot add data because of its quota, or because the
 	// remaining space is reserved for other families; labels: family.
 	FamilyStorageFull *prometheus.GaugeVec
@@ -76,6 +79,7 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a family's data takes. On disk this is an estimate."}, []string{"family"}),
 		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A family's storage_quota, or 0 if it has none."}, []string{"family"}),
 		FamilyFrozen:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen", Help: "1 while a family turns its clients away, because it is frozen or being imported."}, []string{"family"}),
+		FamilyFrozenWithData:    factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen_with_data", Help: "1 while a family is being imported, or is frozen and has data. A family that has moved away and is dropped has 0."}, []string{"family"}),
 		FamilyStorageFull:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_full", Help: "1 while a family cannot add data because of its quota, or because the remaining space is reserved for other families."}, []string{"family"}),
 		AcceptFailuresTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
 		PreauthEvictionsTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
@@ -324,6 +328,8 @@ type Storage struct {
 	KVCacheMissesTotal prometheus.Counter
 	// WriteStallsTotal is fitz_storage_write_stalls_total: times that the engine made writes wait for its background work.
 	WriteStallsTotal prometheus.Counter
+	// ExportsWaiting is fitz_storage_exports_waiting: exports of a family that wait for a running backup or export.
+	ExportsWaiting prometheus.Gauge
 	// CorruptionsTotal is fitz_storage_corruptions_total: times that a request, retention, a backup or a compaction found
 	// corrupt data. The log names the file.
 	CorruptionsTotal prometheus.Counter
@@ -350,6 +356,7 @@ func NewStorage(reg prometheus.Registerer) *Storage {
 		KVCacheHitsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_hits_total", Help: "Reads of a KV key that were answered from the cache."}),
 		KVCacheMissesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_kv_cache_misses_total", Help: "Reads of a KV key that is present and was not in the cache: the first after a start or a write, and those for which kv_cache_bytes is too small."}),
 		WriteStallsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_write_stalls_total", Help: "Times that the engine made writes wait for its background work."}),
+		ExportsWaiting:        factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_exports_waiting", Help: "Exports of a family that wait for a running backup or export."}),
 		CorruptionsTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_storage_corruptions_total", Help: "Times that a request, retention, a backup or a compaction found corrupt data. The log names the file."}),
 		OldestSnapshotSeconds: factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_storage_oldest_snapshot_seconds", Help: "Age of the oldest read-only transaction or backup, which keeps old data from being freed."}),
 	}
@@ -818,6 +825,8 @@ type Auth struct {
 	// JwksRefreshesTotal is fitz_jwks_refreshes_total: fetches of a key set from its URL, by result ok or failed; labels:
 	// result.
 	JwksRefreshesTotal *prometheus.CounterVec
+	// SecondSecret is fitz_auth_second_secret: 1 while a second HMAC secret is accepted, which differs from the first.
+	SecondSecret prometheus.Gauge
 }
 
 // NewAuth makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one of
@@ -829,6 +838,7 @@ func NewAuth(reg prometheus.Registerer) *Auth {
 		RefusalsTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_auth_refusals_total", Help: "Rejected CONNECT records, by reason."}, []string{"reason"}),
 		PermissionDenialsTotal: factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_permission_denials_total", Help: "Requests denied for lack of permission."}, []string{"domain"}),
 		JwksRefreshesTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_jwks_refreshes_total", Help: "Fetches of a key set from its URL, by result ok or failed."}, []string{"result"}),
+		SecondSecret:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_auth_second_secret", Help: "1 while a second HMAC secret is accepted, which differs from the first."}),
 	}
 }
 
@@ -836,6 +846,9 @@ func NewAuth(reg prometheus.Registerer) *Auth {
 type Reload struct {
 	// FailuresTotal is fitz_reload_failures_total: changed files that failed to load, by kind of content; labels: kind.
 	FailuresTotal *prometheus.CounterVec
+	// Rejected is fitz_reload_rejected: 1 while a file of that kind is unreadable or invalid, so that its previous content
+	// stays in service; labels: kind.
+	Rejected *prometheus.GaugeVec
 	// LastSuccessTimestampSeconds is fitz_reload_last_success_timestamp_seconds: unix time at which content of that kind
 	// was last loaded, at startup or by a reload; labels: kind.
 	LastSuccessTimestampSeconds *prometheus.GaugeVec
@@ -847,6 +860,7 @@ func NewReload(reg prometheus.Registerer) *Reload {
 	factory := promauto.With(reg)
 	return &Reload{
 		FailuresTotal:               factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_reload_failures_total", Help: "Changed files that failed to load, by kind of content."}, []string{"kind"}),
+		Rejected:                    factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_reload_rejected", Help: "1 while a file of that kind is unreadable or invalid, so that its previous content stays in service."}, []string{"kind"}),
 		LastSuccessTimestampSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_reload_last_success_timestamp_seconds", Help: "Unix time at which content of that kind was last loaded, at startup or by a reload."}, []string{"kind"}),
 	}
 }

@@ -294,6 +294,13 @@ var (
 		Env:  "FITZ_HMAC_SECRET_FILE",
 		Doc:  "File that holds the secret of HS256 tokens; it is read again when it changes.",
 	}
+	SettingHmacSecondSecretFile = Setting{
+		Name: "hmac_second_secret_file",
+		Type: "path",
+		Flag: "hmac-second-secret-file",
+		Env:  "FITZ_HMAC_SECOND_SECRET_FILE",
+		Doc:  "File that holds a second secret of HS256 tokens during a rotation. While it is missing or empty, only the first is accepted. It is read again when it changes.",
+	}
 	SettingJwks = Setting{
 		Name:    "jwks",
 		Type:    "text_map",
@@ -376,6 +383,21 @@ var (
 		Env:     "FITZ_ROLE_CLAIM",
 		Doc:     "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles.",
 		Aliases: []string{"FITZ_AUTH_ROLE_CLAIM"},
+	}
+	SettingTokenIDClaim = Setting{
+		Name:    "token_id_claim",
+		Type:    "text",
+		Default: "jti",
+		Flag:    "token-id-claim",
+		Env:     "FITZ_TOKEN_ID_CLAIM",
+		Doc:     "Claim that identifies a JWT for revocations and the audit, such as uti for Microsoft Entra. A JWT without it is identified by jti.",
+	}
+	SettingTokenTypes = Setting{
+		Name: "token_types",
+		Type: "list",
+		Flag: "token-type",
+		Env:  "FITZ_TOKEN_TYPES",
+		Doc:  "Accepted values of a JWT's header typ, such as at+jwt. Without any, typ is ignored.",
 	}
 	SettingScopePrefixes = Setting{
 		Name: "scope_prefixes",
@@ -679,6 +701,7 @@ var All = []Setting{
 	SettingPrincipalsFile,
 	SettingHmacSecret,
 	SettingHmacSecretFile,
+	SettingHmacSecondSecretFile,
 	SettingJwks,
 	SettingIssuers,
 	SettingAudiences,
@@ -689,6 +712,8 @@ var All = []Setting{
 	SettingCustomClaim,
 	SettingPermissionsClaim,
 	SettingRoleClaim,
+	SettingTokenIDClaim,
+	SettingTokenTypes,
 	SettingScopePrefixes,
 	SettingProtectConnectors,
 	SettingRecheckAccess,

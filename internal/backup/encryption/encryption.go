@@ -39,6 +39,16 @@ func Encrypt(w io.Writer, recipients []age.Recipient, write func(io.Writer) erro
 	return encrypted.Close()
 }
 
+// unencrypted is a backup for which keys were given, but which needs none.
+type unencrypted struct{ *bufio.Reader }
+
+// KeysUnused reports whether a reader from Decrypt was given keys and is not encrypted. Whoever names a key
+// believes that the backup is protected, and should learn that it is not.
+func KeysUnused(plain io.Reader) bool {
+	_, is := plain.(unencrypted)
+	return is
+}
+
 // Decrypt returns a reader of the backup in from, which it decrypts if it is an age file.
 func Decrypt(from io.Reader, identities []age.Identity) (io.Reader, error) {
 	buffered := bufio.NewReader(from)
@@ -52,6 +62,8 @@ func Decrypt(from io.Reader, identities []age.Identity) (io.Reader, error) {
 		encrypted = armor.NewReader(buffered)
 	case strings.HasPrefix(string(start), ageHeading):
 		encrypted = buffered
+	case len(identities) > 0:
+		return unencrypted{buffered}, nil
 	default:
 		return buffered, nil
 	}

@@ -24,6 +24,8 @@ type familyImportCmd struct {
 	From          uint32   `placeholder:"N" help:"The family to take from a backup. By default it has the number of --family."`
 	Move          bool     `help:"Keep stream positions valid. Use it only for the export of a frozen family that has not served since."`
 	IdentityFiles []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted file, as age-keygen writes it. May be repeated."`
+
+	keysUnused bool // send has found the input unencrypted
 }
 
 // Help is the long help text.
@@ -62,6 +64,9 @@ func (c *familyImportCmd) Run(a *app) error {
 			}
 		}
 		t, err := c.send(ctx, a.startProgress("importing", size), k, source, identities, query)
+		if c.keysUnused {
+			a.note("%s is not encrypted, so --age-identity-file is not used", display.Text(c.File))
+		}
 		if err != nil {
 			return err
 		}
@@ -131,6 +136,7 @@ func (c *familyImportCmd) send(
 	if err != nil {
 		return t, c.unreadable(err)
 	}
+	c.keysUnused = encryption.KeysUnused(plain)
 	answer, err := k.send(ctx, settings.AdminPathFamilyImport, query, endOnError{plain})
 	if err != nil {
 		return t, err

@@ -128,7 +128,9 @@ type tokenSettings struct {
 	PermissionsClaim  string `name:"permissions-claim" placeholder:"NAME" help:"Claim that holds permissions."`
 	RoleClaim         string `name:"role-claim" placeholder:"NAME" help:"Claim that holds roles (default ${token_role_claim})."`
 
-	ScopePrefix []string `name:"scope-prefix" placeholder:"URL" help:"URLs that the broker accepts before a scope."`
+	ScopePrefix  []string `name:"scope-prefix" placeholder:"URL" help:"URLs that the broker accepts before a scope."`
+	TokenIDClaim string   `name:"token-id-claim" placeholder:"NAME" help:"Claim that identifies the token (default jti)."`
+	TokenType    []string `name:"token-type" type:"names" placeholder:"TYPE" help:"Values of the header typ that the broker accepts; without one it is ignored."`
 }
 
 // Help is the long help text.
@@ -216,7 +218,8 @@ func readToken(a *app, argument string) ([]byte, error) {
 func (c *tokenSettings) config() auth.Config {
 	return auth.Config{
 		Issuers: c.Issuer, Audiences: c.Audience, FamilyClaim: c.FamilyClaim, OrganisationClaim: c.OrganisationClaim,
-		CustomClaim: c.CustomClaim, PermissionsClaim: c.PermissionsClaim, RoleClaim: c.RoleClaim, ScopePrefixes: c.ScopePrefix}
+		CustomClaim: c.CustomClaim, PermissionsClaim: c.PermissionsClaim, RoleClaim: c.RoleClaim, ScopePrefixes: c.ScopePrefix,
+		TokenIDClaim: c.TokenIDClaim, TokenTypes: c.TokenType}
 }
 
 // look reads the content of a token.
@@ -224,7 +227,7 @@ func (c *tokenSettings) look(token *auth.Token, now time.Time) inspection {
 	shown := inspection{Issuer: token.Claims["iss"], Subject: token.Claims["sub"], Audience: token.Claims["aud"], Permissions: []permission{}}
 	shown.Algorithm, _ = token.Header["alg"].(string)
 	shown.KeyID, _ = token.Header["kid"].(string)
-	shown.ID, _ = token.Claims["jti"].(string)
+	shown.ID = c.config().TokenID(token.Claims)
 	shown.Family, shown.FamilyClaim = c.config().Identity(token.Claims)
 	if begins, ok := instant(token.Claims["nbf"]); ok {
 		shown.NotBefore = begins.Format(time.RFC3339)

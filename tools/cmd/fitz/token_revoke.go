@@ -17,7 +17,7 @@ import (
 // revocationTarget is the flags that name a revocation.
 type revocationTarget struct {
 	Subject string `placeholder:"NAME" help:"The subject (the sub claim), for all of its JWTs."`
-	ID      string `name:"id" placeholder:"ID" help:"The id of one JWT (the jti claim), as fitz token inspect shows it."`
+	ID      string `name:"id" placeholder:"ID" help:"The id of one JWT (the jti claim, or the broker's token_id_claim), as fitz token inspect shows it."`
 	Admin   admin  `embed:""`
 }
 
@@ -50,7 +50,8 @@ type revokeCmd struct {
 // Help is the long help text.
 func (*revokeCmd) Help() string {
 	return `The broker closes the sessions with such a JWT at once and rejects new ones, also after a restart or failover.
-Repeating the command can extend a revocation, but never shortens it. ` + needsToken
+Repeating the command can extend a revocation, but never shortens it. With --id, the exit code is 1 if clients of the
+family have connected with JWTs and none had an id. ` + needsToken
 }
 
 // whatRemains is true of every revocation, because the broker does not record who has stored
@@ -78,13 +79,36 @@ func (c *revokeCmd) Run(a *app) error {
 		if !revoked.Durable {
 			a.note("the broker's storage is memory, so a restart undoes this revocation")
 		}
+		futile := checkTokenIDs(a, revoked.TokenIds)
 		if a.json {
-			return a.printJSON(a.stdout, revoked)
+			return cmp.Or(a.printJSON(a.stdout, revoked), futile)
+		}
+		if futile != nil {
+			return futile
 		}
 		return a.print(fmt.Sprintf("revoked %s until %s; closed %s\n%s", c.Target.text(a),
 			display.Text(cmp.Or(revoked.Revocation.EndsAt, "it is undone")), counted(revoked.Sessions, "session"),
 			whatRemains))
 	})
+}
+
+// checkTokenIDs returns an error if no JWT of the family could have matched an id, and warns if some
+// could not. seen is empty for a subject, and from a broker of release 0.3.0.
+func checkTokenIDs(a *app, seen adminapi.TokenIds) error {
+	const remedy = "revoke the subject, or set the broker's token_id_claim to the claim that holds the id (uti for Microsoft Entra)"
+	switch {
+	case seen.Claim == "":
+	case seen.Present == 0 && seen.Absent > 0:
+		return fmt.Errorf("the revocation is stored, but may match nothing: no JWT seen %s had the claim %s; %s",
+			a.inFamily(), display.Text(seen.Claim), remedy)
+	case seen.Present == 0:
+		a.note("the broker has seen no JWT %s since it started; if this one lacks the claim %s, it is not revoked: %s",
+			a.inFamily(), display.Text(seen.Claim), remedy)
+	case seen.Absent > 0:
+		a.note("%d of %d JWTs seen %s lacked the claim %s; if this one does, it is not revoked: %s",
+			seen.Absent, seen.Absent+seen.Present, a.inFamily(), display.Text(seen.Claim), remedy)
+	}
+	return nil
 }
 
 type unrevokeCmd struct {

@@ -5,6 +5,9 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/internal/devtoken"
 )
 
 func TestRevokeListAndUndo(t *testing.T) {
@@ -46,5 +49,43 @@ func TestRevokeListAndUndo(t *testing.T) {
 	)
 	if admitted(leaked) || !admitted(other) {
 		t.Error("the wrong revocation is undone")
+	}
+}
+
+func TestRevokedIDThatNoJWTHasIsReported(t *testing.T) {
+	entra, err := devtoken.Mint([]byte(tokenSecret), devtoken.Claims{
+		Subject: "mailer", Audience: []string{"fitz"}, Expires: time.Now().Add(time.Hour), Family: "dev",
+		Permissions: []string{"kv://**"}, Extra: map[string]any{"uti": "q7Zk"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	secret := secretFile(t, tokenSecret)
+	flags := []string{"--auth", "token", "--hmac-secret-file", secret, "--family", "dev=1"}
+	put, revoke := "kv put kv://r/a/k key value --token-file ", "token revoke @ --family 1 --id q7Zk"
+	expect := func(s *site, line string, want int, message string) {
+		t.Helper()
+		if code, _, errs := s.run(line, ""); code != want || !strings.Contains(errs, message) {
+			t.Errorf("%s: exit %d: %s", line, code, errs)
+		}
+	}
+
+	s := newSite(t, flags...)
+	expect(s, revoke, exitOK, "has seen no JWT in family 1")
+	s.ok(put+fileWith(t, entra), "")
+	expect(s, revoke, exitFailure, "no JWT seen in family 1 had the claim jti")
+	expect(s, revoke+" --json", exitFailure, "token_id_claim")
+	s.ok(put+fileWith(t, s.ok("token mint --family dev --subject other --permission kv://** --secret-file "+secret, "")), "")
+	expect(s, revoke, exitOK, "1 of 2 JWTs seen in family 1 lacked the claim jti")
+
+	s = newSite(t, append(flags, "--token-id-claim", "uti")...)
+	s.ok(put+fileWith(t, entra), "")
+	expect(s, revoke, exitOK, "")
+	if code, _, errs := s.run(put+fileWith(t, entra), ""); code == exitOK || !strings.Contains(errs, "token revoked") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+	var shown inspection
+	if s.object("token inspect --token-id-claim uti "+entra, &shown); shown.ID != "q7Zk" {
+		t.Errorf("inspect shows the id %q", shown.ID)
 	}
 }

@@ -262,6 +262,9 @@ pub const PERMISSION_BYTES_MAX: u64 = 4102;
 /// Families, per broker.
 pub const FAMILIES_MAX: u64 = 1024;
 
+/// Keys, per JWT without a key id.
+pub const JWKS_KEYS_TRIED_MAX: u64 = 4;
+
 /// Keys, per issuer.
 pub const JWKS_KEYS_MAX: u64 = 64;
 

@@ -261,6 +261,9 @@ export const permissionBytesMax = 4102;
 /** Families, per broker. */
 export const familiesMax = 1024;
 
+/** Keys, per JWT without a key id. */
+export const jwksKeysTriedMax = 4;
+
 /** Keys, per issuer. */
 export const jwksKeysMax = 64;
 

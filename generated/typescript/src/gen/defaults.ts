@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0x5665e2e0786bf4a4n;
+export const specFingerprint = 0x2e3b77bfa90f97dan;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -268,6 +268,9 @@ internal static class Bounds
     /// <summary>Families, per broker.</summary>
     public const int FamiliesMax = 1024;
 
+    /// <summary>Keys, per JWT without a key id.</summary>
+    public const int JwksKeysTriedMax = 4;
+
     /// <summary>Keys, per issuer.</summary>
     public const int JwksKeysMax = 64;
 

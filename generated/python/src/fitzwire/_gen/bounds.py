@@ -266,6 +266,9 @@ PERMISSION_BYTES_MAX: Final = 4102
 FAMILIES_MAX: Final = 1024
 """Families, per broker."""
 
+JWKS_KEYS_TRIED_MAX: Final = 4
+"""Keys, per JWT without a key id."""
+
 JWKS_KEYS_MAX: Final = 64
 """Keys, per issuer."""
 

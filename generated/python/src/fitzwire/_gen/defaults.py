@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0x5665E2E0786BF4A4
+SPEC_FINGERPRINT: Final = 0x2E3B77BFA90F97DA
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
