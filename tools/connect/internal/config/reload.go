@@ -29,7 +29,7 @@ func (r *Runner) Watch(c clock.Clock, log *slog.Logger) {
 		}
 		o := reload.Options{
 			Clock: c, Every: settings.FileCheckMs * time.Millisecond, Again: settings.FileRecheckMs * time.Millisecond,
-			Log: log.With("endpoint", name), Kind: e.Kind,
+			Log: log.With("endpoint", name), Kind: e.Kind, Set: &e.files,
 		}
 		versions := &struct{ kind.Versions }{} // the first version refers to it before reload.Open returns
 		parse := func(contents [][]byte) (*kind.Endpoint, error) {
@@ -50,6 +50,10 @@ func (r *Runner) Watch(c clock.Clock, log *slog.Logger) {
 		versions.Versions, e.Versions = source, source
 	}
 }
+
+// FilesRejected reports whether the endpoint keeps its previous secrets and certificates, because one of its files is
+// unreadable or invalid.
+func (e *Endpoint) FilesRejected() bool { return len(e.files.Rejections()) > 0 }
 
 // noteSecrets adds reloaded secrets to those that the log hides. Those from startup, which come first, always stay.
 func (r *Runner) noteSecrets(secrets []string, first int) {

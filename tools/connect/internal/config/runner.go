@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/internal/input"
@@ -41,6 +42,7 @@ type Endpoint struct {
 
 	settings *fields.Map
 	kinds    []kind.Kind
+	files    reload.Set // has one source after Watch, if the endpoint names files
 }
 
 // ReadRunner reads the runner's file. Its error lists every problem, one a line, and quotes no secret.

@@ -133,14 +133,21 @@ func (m *Map) Path(key string) string {
 }
 
 // Secret returns the setting key, or the content of the file that key_file names, or "" without either.
-func (m *Map) Secret(key string) string {
+func (m *Map) Secret(key string) string { return m.secret(key, false) }
+
+// OptionalSecret is Secret for a setting whose file may be empty, which means that there is no secret.
+func (m *Map) OptionalSecret(key string) string { return m.secret(key, true) }
+
+func (m *Map) secret(key string, optional bool) string {
 	secret := m.String(key, "")
 	if content, given := m.File(key+"_file", secretBytesMax); given {
 		if secret != "" {
 			m.Fail(key, "give either %s or %s_file", key, key)
 		}
 		secret = strings.TrimRight(string(content), "\r\n")
-		if secret == "" {
+		if optional && input.Blank(content) {
+			secret = ""
+		} else if secret == "" {
 			m.Fail(key+"_file", "the file is empty")
 		}
 	}

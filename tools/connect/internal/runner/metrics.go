@@ -21,7 +21,9 @@ var (
 	movedMetric     = describe("moved_total", "Messages moved, including repeats.")
 	deadMetric      = describe("dead_total", "Messages made dead letters.")
 	rejectedMetric  = describe("rejected_total", "Requests that a webhook source has rejected.")
-	retriedMetric   = describe("retried_total", "Failed connections and failed attempts to send a message.")
+	reloadMetric    = prometheus.NewDesc("fitz_connect_reload_rejected",
+		"1 while a secret or certificate file of the endpoint is unreadable or invalid.", []string{"endpoint"}, nil)
+	retriedMetric = describe("retried_total", "Failed connections and failed attempts to send a message.")
 )
 
 // Metrics serves the connectors that this runner holds, in the Prometheus format.
@@ -55,6 +57,17 @@ type collector struct{ *Runner }
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(out chan<- prometheus.Metric) {
+	for name, e := range c.File.Endpoints {
+		rejected := 0.0
+		if e.FilesRejected() {
+			rejected = 1
+		}
+		series, err := prometheus.NewConstMetric(reloadMetric, prometheus.GaugeValue, rejected, name)
+		if err != nil {
+			series = prometheus.NewInvalidMetric(reloadMetric, err)
+		}
+		out <- series
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, report := range c.active {

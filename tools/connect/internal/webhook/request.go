@@ -85,13 +85,15 @@ func (p *port) admit(w http.ResponseWriter, r *http.Request) *rejection {
 }
 
 func authorized(r *http.Request, e *kind.Endpoint) bool {
-	if token := e.Extra.(*settings).token; token != "" {
+	own := e.Extra.(*settings)
+	if own.token != "" {
 		scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-		return strings.EqualFold(scheme, "Bearer") && same(given, token)
+		return strings.EqualFold(scheme, "Bearer") && (same(given, own.token) || own.second.token != "" && same(given, own.second.token))
 	}
 	if e.Password != "" {
 		username, password, _ := r.BasicAuth()
-		return same(username+":"+password, e.Username+":"+e.Password)
+		is := func(secret string) bool { return secret != "" && same(username+":"+password, e.Username+":"+secret) }
+		return is(e.Password) || is(own.second.password)
 	}
 	return true // read checks the signature
 }

@@ -101,8 +101,8 @@ func labelled(list, separator, label string) (values []string) {
 	return values
 }
 
-func (s *settings) mac(prefix string, body []byte) []byte {
-	mac := hmac.New(sha256.New, s.hmacKey)
+func macOf(key []byte, prefix string, body []byte) []byte {
+	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(prefix))
 	mac.Write(body)
 	return mac.Sum(nil)
@@ -111,12 +111,16 @@ func (s *settings) mac(prefix string, body []byte) []byte {
 // sign adds the signature of a sink's request, whose ID is the same in every attempt.
 func (s *settings) sign(h http.Header, id string, body []byte, now time.Time) {
 	if s.scheme != standard {
-		h.Set(s.signatureHeader, "sha256="+hex.EncodeToString(s.mac("", body)))
+		h.Set(s.signatureHeader, "sha256="+hex.EncodeToString(macOf(s.hmacKeys[0], "", body)))
 		return
 	}
 	h.Set(standardID, id)
 	h.Set(standardTimestamp, strconv.FormatInt(now.Unix(), 10))
-	h.Set(s.signatureHeader, "v1,"+base64.StdEncoding.EncodeToString(s.mac(standard.parse("", h).prefix, body)))
+	var signatures []string
+	for _, key := range s.hmacKeys {
+		signatures = append(signatures, "v1,"+base64.StdEncoding.EncodeToString(macOf(key, standard.parse("", h).prefix, body)))
+	}
+	h.Set(s.signatureHeader, strings.Join(signatures, " "))
 }
 
 var errSignature = errors.New("the signature does not match hmac_secret and scheme")
@@ -124,10 +128,13 @@ var errSignature = errors.New("the signature does not match hmac_secret and sche
 // verify returns why a request's signature is not valid at a time. The error quotes nothing of the request.
 func (s *settings) verify(h http.Header, body []byte, now time.Time) error {
 	given := s.scheme.parse(h.Get(s.signatureHeader), h)
-	want, matches := s.mac(given.prefix, body), false
-	for _, text := range given.signatures {
-		signature, err := s.scheme.decode(text)
-		matches = matches || err == nil && hmac.Equal(signature, want)
+	matches := false
+	for _, key := range s.hmacKeys {
+		want := macOf(key, given.prefix, body)
+		for _, text := range given.signatures {
+			signature, err := s.scheme.decode(text)
+			matches = matches || err == nil && hmac.Equal(signature, want)
+		}
 	}
 	if !matches {
 		return errSignature

@@ -5,12 +5,15 @@ package webhook
 import (
 	"context"
 	"crypto/tls"
+	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -51,6 +54,66 @@ func TestRunnerReloadsASecretAndSurvivesSIGHUP(t *testing.T) {
 	h.expect(http.StatusAccepted, "still", rotated)
 	if log := runner.Log(); !strings.Contains(log, "endpoint=e") || !strings.Contains(log, "at least 16 bytes") || strings.Contains(log, next) {
 		t.Error(log)
+	}
+}
+
+// The steps are those of the manual. Senders post throughout, each with the secret that it has at that moment.
+func TestSourceSecretsRotateUnderLoad(t *testing.T) {
+	t.Parallel()
+	const next = "the-next-secret-of-enough-bytes"
+	for setting, sign := range map[string]func(secret string) headers{
+		"token": func(secret string) headers { return headers{"Authorization": "Bearer " + secret} },
+		"password": func(secret string) headers {
+			return headers{"Authorization": "Basic " + base64.StdEncoding.EncodeToString([]byte(":"+secret))}
+		},
+		"hmac_secret": func(secret string) headers {
+			return headers{"X-Hub-Signature-256": "sha256=" + hex.EncodeToString(macOf([]byte(secret), "", []byte("body")))}
+		},
+	} {
+		t.Run(setting, func(t *testing.T) {
+			t.Parallel()
+			first, second := connecttest.File(t, token), connecttest.File(t, "\n")
+			p := openPort(t, connecttest.Address(t), fmt.Sprintf("%s_file: %q, second_%[1]s_file: %[3]q", setting, first, second))
+			expect := func(accepted []string, rejected ...string) {
+				t.Helper()
+				p.time.Advance(brokersettings.FileCheckMs * time.Millisecond)
+				var answers []<-chan answer
+				for _, secret := range slices.Repeat(accepted, 2) {
+					answers = append(answers, p.post("/", "body", sign(secret)))
+				}
+				for left := len(answers); left > 0; {
+					batch, err := p.Source().Receive(kindtest.Context(t), left)
+					kindtest.Check(t, err)
+					kindtest.Check(t, p.Source().Ack(t.Context(), batch))
+					left -= len(batch)
+				}
+				for _, answered := range answers {
+					expectStatus(t, answered, http.StatusAccepted)
+				}
+				for _, secret := range rejected {
+					expectStatus(t, p.post("/", "body", sign(secret)), http.StatusUnauthorized)
+				}
+			}
+			expect([]string{token}, next, "")
+			replace(t, second, next)
+			expect([]string{token, next}, "")
+			replace(t, first, next)
+			expect([]string{next}, token)
+			replace(t, second, "")
+			expect([]string{next}, token, "")
+		})
+	}
+}
+
+func TestSinkSignsWithBothSecrets(t *testing.T) {
+	const first, second = "whsec_AAAAAAAAAAAAAAAAAAAAAAAA", "whsec_BBBBBBBBBBBBBBBBBBBBBBBB"
+	read := func(more string) *settings {
+		return readEndpointOf(t, `url: "http://127.0.0.1:1", scheme: standard, `+more, clock.NewManual(start)).Extra.(*settings)
+	}
+	signed := http.Header{}
+	read("hmac_secret: "+first+", second_hmac_secret: "+second).sign(signed, "id", []byte("body"), start)
+	for _, secret := range []string{first, second} {
+		kindtest.Check(t, read("hmac_secret: "+secret).verify(signed, []byte("body"), start))
 	}
 }
 

@@ -30,7 +30,8 @@ type settings struct {
 	token, hmacSecret          string
 	signatureHeader, keyHeader string
 	scheme                     *scheme
-	hmacKey                    []byte
+	hmacKeys                   [][]byte // of hmacSecret, and then of second.hmacSecret
+	second                     secondSecrets
 	bodyKey                    func(http.Header, []byte) string // the scheme's, unless key_header is given
 }
 
@@ -39,6 +40,7 @@ func readEndpoint(f *fields.Map, e *kind.Endpoint) {
 		listen: f.String("listen", ""), path: f.String("path", "/"),
 		token: f.Secret("token"), hmacSecret: f.Secret("hmac_secret"),
 	}
+	s.readSecond(f, e)
 	s.readScheme(f)
 	e.Extra = s
 	if !httpguts.ValidHeaderFieldValue(s.token) || strings.TrimSpace(s.token) != s.token {
@@ -62,6 +64,9 @@ func readEndpoint(f *fields.Map, e *kind.Endpoint) {
 		if s.scheme != plain && s.scheme != standard {
 			f.Fail("scheme", "a sink can sign only as standard")
 		}
+		if s.second.hmacSecret != "" && s.scheme != standard {
+			f.Fail("second_hmac_secret", "a sink can send two signatures only with the scheme standard")
+		}
 		if f.Has("path") {
 			f.Fail("path", "a sink's path is part of its url")
 		}
@@ -75,17 +80,25 @@ func (s *settings) readScheme(f *fields.Map) {
 	if !f.Has("key_header") {
 		s.bodyKey = s.scheme.bodyKey
 	}
-	s.hmacKey = []byte(s.hmacSecret)
 	if s.scheme != plain && s.hmacSecret == "" {
 		f.Fail("hmac_secret", "missing: a scheme needs the signing secret")
 	}
-	if s.scheme == standard {
-		var err error
-		s.hmacKey, err = base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimPrefix(s.hmacSecret, "whsec_"), "="))
-		if err != nil || len(s.hmacKey) < secretBytesMin {
-			f.Fail("hmac_secret", "expected whsec_ and at least %d bytes in base64", secretBytesMin)
-		}
+	s.hmacKeys = [][]byte{s.readKey(f, "hmac_secret", s.hmacSecret)}
+	if s.second.hmacSecret != "" {
+		s.hmacKeys = append(s.hmacKeys, s.readKey(f, "second_hmac_secret", s.second.hmacSecret))
 	}
+}
+
+// readKey returns the HMAC key that the secret of a setting stands for in the scheme.
+func (s *settings) readKey(f *fields.Map, setting, secret string) []byte {
+	if s.scheme != standard {
+		return []byte(secret)
+	}
+	key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimPrefix(secret, "whsec_"), "="))
+	if err != nil || len(key) < secretBytesMin {
+		f.Fail(setting, "expected whsec_ and at least %d bytes in base64", secretBytesMin)
+	}
+	return key
 }
 
 func (s *settings) checkListener(f *fields.Map, e *kind.Endpoint) {
