@@ -850,6 +850,14 @@ bounds:
     {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of the queue with the most are deleted, counted and logged",
      because: "A job must complete whatever its history costs, and a start counts the records."}
+  queue_endings_max:
+    {default: 8192, unit: "endings of jobs in memory", scope: "family", chosen_by: peer, reaction: evict,
+     beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart",
+     because: "A wait that comes a moment late needs no record, and a job costs no allocation."}
+  queue_endings_bytes_max:
+    {default: 1048576, unit: "bytes", scope: "results, groups and unique keys of a family's endings", chosen_by: peer, reaction: evict,
+     beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped",
+     because: "Results are in memory for a moment only."}
   queue_rate_max:
     {default: 1000000, unit: "deliveries", scope: "rate and burst of a queue", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",

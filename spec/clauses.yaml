@@ -248,7 +248,10 @@ clauses:
   Q-68: {proof: [{test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
   Q-70: {proof: [{test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {scenario: queue/CONTROL-RECORDS}]}
   Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {scenario: queue/CONTROL-WAIT}]}
+  Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
+  Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
+  Q-79: {proof: [{test: broker/queue TestHolderIsToldOfACancellation}, {scenario: queue/CONTROL-RECALL}, {scenario: queue/CONTROL-SDK-RECALL}]}
+  Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
   Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
   Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
   Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}

@@ -38,6 +38,7 @@ type Domain struct {
 	Format func() uint64
 
 	metrics  *metrics.Queue
+	started  clock.Instant
 	ids      ids
 	draining atomic.Bool
 	bodies   cache
@@ -46,7 +47,7 @@ type Domain struct {
 
 // New returns a domain without queues. Tokens and jitter are drawn from the seed.
 func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
-	d := &Domain{metrics: m}
+	d := &Domain{metrics: m, started: env.Clock.Now()}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeQueueNotify, Subscribed: func(id uint64) domain.Message { return &wire.QueueSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeQueueSubscriptionLimit, NotAccepted: wire.CodeQueueFull, Lost: wire.CodeQueueBackendError,

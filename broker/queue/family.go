@@ -28,6 +28,7 @@ type family struct {
 	workers  *matching.Matcher
 	sweeper  *history.Sweeper
 	stored   history.Reader
+	endings  history.Endings
 	attempts attempts
 	waiters  waiters
 

@@ -22,21 +22,33 @@ import (
 func (d *Domain) Get(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueGetRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		get(f, s, call, r.Clone(), req.MessageID)
+		get(f, s, call, r.Clone(), req.MessageID, nil)
 	})
 }
 
-// get answers after the writes that the job waits for, which may be the session's own (ST-04).
-func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64) {
+// get answers after the writes that the job waits for, which may be the session's own (ST-04). Without
+// a record it answers with recent, unless that is nil.
+func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64, recent *rows.Record) {
 	j := f.jobs.Find(r, id)
 	removed := j == nil || j.Erased()
 	answer := func(call peer.Call) {
 		whole, err := lookUp(f, r, id, removed)
+		if recent != nil && err == nil && whole.State == wire.QueueJobStateUnknown {
+			whole, err = f.stored.WithLastError(recent)
+		}
 		answerRecord(f, s, call, whole, err)
 	}
-	if j != nil && (j.Erased() || j.State() == backlog.Settling) {
+	switch {
+	case f.sweeper.Amending(id):
+		request := f.Postpone(s, call)
+		f.sweeper.AfterAmendments(func() {
+			if request.Take() {
+				f.Then(func() { s.Resume(func() { answer(request.Call) }) })
+			}
+		})
+	case recent != nil, j != nil && (j.Erased() || j.State() == backlog.Settling):
 		f.AfterFlush(s, call, answer)
-	} else {
+	default:
 		f.Then(func() { answer(call) })
 	}
 }
@@ -65,19 +77,30 @@ func answerRecord(f *family, s peer.Session, call peer.Call, r wire.QueueJobReco
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
 }
 
-// Wait is Get once the job has finished, or the time is over.
+// Wait is Get once the job has finished, or the time is over. It also knows the latest endings
+// of jobs without a record.
 func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueWaitRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		switch j := f.jobs.Find(r, req.MessageID); {
-		case j == nil || j.Erased() || j.State() == backlog.Dead && !j.Reviving() || req.Wait == 0:
-			get(f, s, call, r.Clone(), req.MessageID)
+		case d.predatesData(req.KnownFor, now):
+			answerRecord(f, s, call, wire.QueueJobRecord{ID: req.MessageID}, nil)
+		case j == nil || j.Erased():
+			get(f, s, call, r.Clone(), req.MessageID, recentEnding(f, r.Path(), req.MessageID))
+		case j.State() == backlog.Dead && !j.Reviving() || req.Wait == 0:
+			get(f, s, call, r.Clone(), req.MessageID, nil)
 		case int64(len(f.waiters.bySession[s.Number()])) >= f.Limits.QueueJobWaitsPerSessionMax:
 			f.ReplyError(s, call, wire.CodeQueueFull, "queue_job_waits_per_session_max is reached")
 		default:
 			f.waiters.add(&waiter{session: s, call: s.Park(s.Hold(call)), job: j}, now.Add(domain.Ms(int64(req.Wait))))
 		}
 	})
+}
+
+// predatesData reports whether an id that a client has known for so long comes from an earlier
+// lifetime of a broker with memory storage, and so names another job or none.
+func (d *Domain) predatesData(knownMs uint64, now clock.Instant) bool {
+	return d.Store.Volatile() && knownMs > uint64(peer.WithDrift(now.Sub(d.started)).Milliseconds())
 }
 
 // waiters are the parked WAIT requests of a family.

@@ -41,6 +41,7 @@ var purge = operation{(*backlog.Queue).Jobs, func(uint64) bool { return true }, 
 
 // PurgeAll is Purge for the admin interface.
 func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
+	d.Look(number, func(f *family) { f.endings.Forget(r.Path()) })
 	total, err := d.change(ctx, number, r, purge)
 	b := d.Find(number)
 	if err != nil || b == nil {
@@ -61,6 +62,7 @@ func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		path, request := r.Clone().Path(), f.Hold(s, call)
+		f.endings.Forget(path)
 		if req.FinishedOnly {
 			f.sweeper.Purge(path, func(count uint64, err error) { answerPurge(f, request, count, err) })
 		} else {
@@ -235,19 +237,28 @@ func discard(f *family, slice []*backlog.Job, cancel bool) {
 		if cancel || j.Exclusive() || f.waiters.await(j) {
 			hidden = append(hidden, remove(f, &batch, j, ending{state: wire.QueueJobStateCancelled, forget: !cancel}))
 		} else {
+			noteEnding(f, j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false)
 			j.Erase(&batch, false)
 			shown = append(shown, j)
 		}
 	}
 	f.Submit(batch, 0, func() {
+		holders := recalls{}
 		for _, x := range hidden {
+			if x.recalled {
+				holders.add(x.job)
+			}
 			x.publish(f)
 		}
 		for _, j := range shown {
+			if j.State() == backlog.Reserved {
+				holders.add(j)
+			}
 			if !j.State().Removed() { // unless a late success has overtaken the operator
 				f.jobs.Move(j, backlog.Gone)
 			}
 		}
+		holders.push(f)
 		f.announce()
 	})
 }

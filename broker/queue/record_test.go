@@ -100,7 +100,7 @@ func TestWaitEndsWithTheJob(t *testing.T) {
 	w.Resume()
 	w.awaited(done, "completed 42")
 	w.awaited(failed, "dead why")
-	w.awaited(s.beginWait(id, hourMs), "unknown")
+	w.awaited(s.beginWait(id, hourMs), "completed 42")
 	w.awaited(s.beginWait(id+1, hourMs), "dead why")
 	w.Advance(5 * time.Second)
 	w.awaited(slow, "running")

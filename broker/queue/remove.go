@@ -21,6 +21,7 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCompleted, byHolder: true})
 		} else {
 			endStub(f, f.jobs.Find(r, req.MessageID), req.Token)
+			completeLateByToken(f, r.Path(), req.MessageID, req.Token)
 		}
 	})
 }
@@ -46,6 +47,9 @@ func removeFor(f *family, request *domain.Pending, j *backlog.Job, e ending) {
 	batch := make(store.Batch, 0, 2)
 	x := remove(f, &batch, j, e)
 	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
+		if x.recalled {
+			recalls{j.Holder(): {j.ID}}.push(f)
+		}
 		x.publish(f)
 		request.Reply(domain.Success)
 		f.announce()
@@ -67,6 +71,7 @@ type ending struct {
 type removal struct {
 	job       *backlog.Job
 	completed bool
+	recalled  bool         // it was cancelled under its holder, who is to be told
 	record    *rows.Record // nil unless it is stored or awaited
 }
 
@@ -80,6 +85,8 @@ func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
 	if keepMs > 0 || f.waiters.await(j) {
 		x.record = finalRecord(f.Clock, j, e, keepMs)
 	}
+	noteEnding(f, j, &e, keepMs > 0)
+	x.recalled = j.State() == backlog.Reserved && !e.byHolder && !x.completed
 	leavesStub := j.State() == backlog.Reserved && !e.byHolder && j.Exclusive()
 	j.Erase(batch, x.record != nil && x.record.ReasonBytes > 0)
 	if keepMs > 0 {

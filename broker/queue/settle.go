@@ -5,6 +5,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -48,6 +49,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		f.Serve(now)
 		q, session := f.jobs.Queue(r.Path()), s.Number()
 		var reply wire.QueueSettleReply
+		amends := false
 		for x := range req.Settlements.All() {
 			j := q.Find(x.MessageID)
 			if j != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
@@ -65,11 +67,20 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			} else {
 				reply.Stale = append(reply.Stale, x.MessageID)
 				counts[staleSettlement]++
+				if x.Outcome == wire.QueueOutcomeComplete {
+					late := history.LateCompletion{Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: x.Result, NoRoom: changes.noRoom}
+					amends = completeLate(f, late) || amends
+				}
 			}
 		}
 		request, value := f.Hold(s, call), domain.Encode(&reply)
+		awaitsRecords := amends
 		f.Submit(changes.batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
-			request.Reply(value)
+			if awaitsRecords {
+				f.sweeper.AfterAmendments(func() { request.Reply(value) })
+			} else {
+				request.Reply(value)
+			}
 			changes.publish(f)
 		})
 		f.announce() // after Submit, because serving a parked request may write to a released job

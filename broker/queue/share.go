@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -97,7 +98,10 @@ func (s *Share) Check() *domain.Rejection {
 			p.settlement.Token = p.job.Token()
 		}
 		if !accepts(p.job, 0, &p.settlement, 0) {
-			endStub(f, p.job, p.settlement.Token) // the one change of a rejected commit: its handler has finished
+			endStub(f, p.job, p.settlement.Token) // the only changes of a rejected commit: its handler has finished
+			completeLate(f, history.LateCompletion{
+				Path: p.route.Path(), ID: p.settlement.MessageID, SentMs: p.settlement.SentAt, Rejected: true,
+			})
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: "the message is already completed or removed"}
 		}
 		queues[p.route.Path()], total = queues[p.route.Path()].less(growthOf(p.job)), total.less(growthOf(p.job))

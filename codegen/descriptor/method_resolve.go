@@ -98,6 +98,14 @@ func (op *Operation) resolveLongPoll() error {
 	return nil
 }
 
+// KnownFor returns the option of a long poll to which a resend adds the milliseconds that it has waited, or nil.
+func (op *Operation) KnownFor() *Field {
+	if f := op.Request.Find("known_for"); f != nil && f.Optional() && f.Type == "u64" && f.Milliseconds() == 1 {
+		return f
+	}
+	return nil
+}
+
 // checkExchange rejects an operation whose method has to be hand-written.
 func (op *Operation) checkExchange() error {
 	switch {

@@ -87,6 +87,9 @@ func (g sdkGen) operation(request, reply *descriptor.Record, name string, readOn
 	if op := request.Operation; op != nil && len(op.RequestNeeds()) > 0 {
 		values[jen.Id("Needs")] = g.needs(op)
 	}
+	if op := request.Operation; op != nil && op.API != nil && op.Wait != nil && readOnly {
+		values[jen.Id("Shortened")] = g.shortened(op)
+	}
 	g.f.Var().Id(operation).Op("=").Id("Operation").Values(values)
 	g.f.Line()
 	g.f.Add(doc(text))
@@ -163,3 +166,28 @@ func (g sdkGen) typeConst(r *descriptor.Record) *jen.Statement {
 func wireType(name string) *jen.Statement { return jen.Qual(wirePath, name) }
 
 func ctxParam() jen.Code { return jen.Id("ctx").Qual("context", "Context") }
+
+// shortened returns the function with which a long poll that is resent asks for only the rest of its wait.
+func (g sdkGen) shortened(op *descriptor.Operation) jen.Code {
+	field, least := g.fieldName(op.Wait), "0"
+	if op.Wait.Min != nil {
+		least = op.Wait.Min.Literal()
+	} else if op.Wait.Nonzero {
+		least = "1"
+	}
+	body := []jen.Code{
+		jen.Id("m").Op(":=").Op("*").Id("request").Assert(jen.Op("*").Add(wireType(g.typeName(op.Request)))),
+		jen.Id("setRest").Call(jen.Op("&").Id("m").Dot(field), jen.Id("wait"), jen.Lit(int(op.Wait.Milliseconds())), jen.Id(least)),
+	}
+	if op.Wait.Optional() {
+		body = append(body, jen.Id("m").Dot("Has"+field).Op("=").True())
+	}
+	if f := op.KnownFor(); f != nil {
+		known := jen.Id("m").Dot(g.fieldName(f))
+		body = append(body, jen.If(jen.Id("ms").Op(":=").Id("waited").Dot("Milliseconds").Call(), jen.Id("ms").Op(">").Lit(0)).Block(
+			known.Clone().Op("+=").Uint64().Call(jen.Id("ms")), jen.Id("m").Dot("Has"+g.fieldName(f)).Op("=").True()))
+	}
+	times := jen.List(jen.Id("wait"), jen.Id("waited")).Qual("time", "Duration")
+	return jen.Func().Params(jen.Id("request").Id("Message"), times).Id("Message").
+		Block(append(body, jen.Return(jen.Op("&").Id("m")))...)
+}

@@ -52,8 +52,13 @@ func (f *file) shortened(op *descriptor.Operation) {
 	if op.Wait.Min != nil {
 		least = "1, " + f.limit(op.Wait.Min)
 	}
-	f.P("    shortened=lambda request, seconds: %s(request, %s=max(round(seconds * %d), %s)),",
-		f.use("dataclasses", "replace"), local(op.Wait.Name), 1000/op.Wait.Milliseconds(), least)
+	f.P("    shortened=lambda request, seconds, waited: %s(", f.use("dataclasses", "replace"))
+	f.P("        request,")
+	f.P("        %s=max(round(seconds * %d), %s),", local(op.Wait.Name), 1000/op.Wait.Milliseconds(), least)
+	if known := op.KnownFor(); known != nil {
+		f.P("        %[1]s=(request.%[1]s or 0) + int(waited * 1000) or None,", local(known.Name))
+	}
+	f.P("    ),")
 }
 
 // otherMethod writes the copy of an operation by whose name errors and hooks know one of its other

@@ -1175,7 +1175,7 @@ layouts["queue.job_record"] = {
   {name = "result", kind = "bytes",
     doc = "The result that its handler has set, or empty."},
   {name = "result_dropped", kind = "bool",
-    doc = "Whether its result was not stored because storage was full."},
+    doc = "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."},
 }
 layouts["queue.entry_job_control"] = {
   {name = "index", kind = "number", size = 4,
@@ -1439,7 +1439,7 @@ layouts["queue.remove.request"] = {
   {name = "message_id", kind = "number", size = 8,
     doc = "The ID that sending returned."},
   {name = "force", kind = "bool", presence = "tail_flag",
-    doc = "Also remove a reserved message. Its handler is cancelled at its next renewal."},
+    doc = "Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says so."},
 }
 layouts["queue.remove.reply"] = {
 }
@@ -1550,6 +1550,8 @@ layouts["queue.wait.request"] = {
     doc = "The ID that sending returned."},
   {name = "wait", kind = "number", size = 8, unit = "ms",
     doc = "How long to wait."},
+  {name = "known_for", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "For how long the caller has known the ID. A broker with memory storage that has started since then reports the job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited."},
 }
 layouts["queue.wait.reply"] = {
   {name = "record", kind = "struct", of = "queue.job_record",
@@ -1578,6 +1580,10 @@ layouts["queue.notify"] = {
     doc = "Messages that are still delayed."},
   {name = "inflight", kind = "number", size = 8,
     doc = "Messages that are reserved."},
+}
+layouts["queue.recall"] = {
+  {name = "message_ids", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
+    doc = "Their IDs."},
 }
 layouts["stream.entry"] = {
   {name = "resource_offset", kind = "number", size = 8,
@@ -2749,6 +2755,7 @@ messages.to_client[222] = {name = "queue.wait", form = "reply", status = true, l
 messages.to_broker[223] = {name = "queue.progress", form = "request", layouts = {"queue.progress.request"}}
 messages.to_client[223] = {name = "queue.progress", form = "reply", status = true, layouts = {"queue.progress.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
+messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}
 messages.to_client[600] = {name = "stream.begin", form = "reply", status = true, layouts = {"stream.begin.reply"}}
 messages.to_broker[601] = {name = "stream.append", form = "request", layouts = {"stream.append.request"}}

@@ -230,6 +230,10 @@ func (s *Session) Notify(_ wire.MessageType, value []byte) peer.NotifyResult {
 	return peer.Enqueued
 }
 
+func (s *Session) Relay(typ wire.MessageType, value []byte) peer.NotifyResult {
+	return s.Notify(typ, value)
+}
+
 func (s *Session) EndRegistration(_ uint8, id uint64, _ wire.Code, _ uint64, _ string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

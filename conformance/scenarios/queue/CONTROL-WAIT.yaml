@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 id: CONTROL-WAIT
 title: a wait ends with its job, at its time, by CANCEL or with its session
-proves: [Q-72]
+proves: [Q-72, Q-78]
 refuses: [Q-72]
 codes: [QUEUE_FULL, REQUEST_CANCELLED]
 subject: broker
@@ -38,5 +38,6 @@ steps:
   - pending: dead
   - {do: queue.settle, on: p, args: {route: $R, settlements: [{message_id: $b.message_id, token: $b.token, sent_at: $b.sent_at, outcome: reject, reason: hopeless}]}}
   - {join: dead, ok: {record: {state: dead, last_error: hopeless}}}
-  - {do: queue.wait, on: p2, args: $for_a, ok: {record: {state: unknown}}}
+  - {do: queue.wait, on: p2, args: $for_a, ok: {record: {state: completed, result: done, result_dropped: false}}}
+  - {do: queue.wait, on: p2, args: {route: "${R}2", message_id: $a.message_id, wait: 2000}, ok: {record: {state: unknown}}}
   - {do: queue.wait, on: p2, args: $for_b, ok: {record: {state: dead}}}

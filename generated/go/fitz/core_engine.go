@@ -362,34 +362,22 @@ func (a anySession) Exchange(
 	return a.engine.exchange(ctx, op, route, message, reply, 0)
 }
 
-// shortenable is a long poll that asks only for the rest of its wait when it is resent.
-type shortenable interface {
-	shorten(wait time.Duration)
-}
-
 // exchange sends a request, which the broker may hold for wait, and reads its reply. An operation that changes nothing
 // is tried again when it fails for a reason that passes (errors.md section 2).
 func (c *engine) exchange(
 	ctx context.Context, op *sdk.Operation, route string, message sdk.Message, reply sdk.Reply, wait time.Duration,
 ) error {
+	if op.Shortened != nil && wait > 0 {
+		return c.outlast(ctx, op, route, message, reply, wait)
+	}
 	d, err := newDraft(op, route, message)
 	if err != nil {
 		return err
-	}
-	poll, shortens := message.(shortenable)
-	var waitEnds time.Duration
-	if shortens {
-		waitEnds = c.clock.Now() + wait
 	}
 	for attempt := 0; ; {
 		s, err := c.ready(ctx, d.size, 0)
 		if err == nil && op.Needs != nil {
 			err = s.require(op.Needs(message))
-		}
-		if err == nil && shortens && attempt > 0 {
-			wait = max(waitEnds-c.clock.Now(), 0)
-			poll.shorten(wait)
-			d, err = newDraft(op, route, message)
 		}
 		if err == nil {
 			r := d.request(op.Type)

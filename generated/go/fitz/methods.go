@@ -435,7 +435,7 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
 	Result []byte
-	// Whether its result was not stored because storage was full.
+	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
 	ResultDropped bool
 	// When the broker accepted it. It is truncated to milliseconds. The default is unset.
 	SentAt time.Time
@@ -1225,8 +1225,9 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 
 // QueueCancelOptions are the options of Cancel. Nil and the zero value mean the defaults.
 type QueueCancelOptions struct {
-	// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
-	// fails with conn.unsupported if the broker lacks the capability job_control.
+	// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+	// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
 	Force bool
 }
 
@@ -1461,12 +1462,19 @@ func (c *QueueClient) Get(ctx context.Context, route string, messageID uint64, o
 
 // QueueWaitOptions are the options of Wait. Nil and the zero value mean the defaults.
 type QueueWaitOptions struct {
+	// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+	// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
+	// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
+	// the broker lacks the capability job_endings.
+	KnownFor time.Duration
 }
 
 // Wait waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over,
-// it returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
-// It needs await access, which write access includes. Its time limit grows by wait, and cancelling it ends the wait
-// in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+// it returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
+// has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
+// since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
+// limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker
+// lacks the capability job_control.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
 // storage.corrupt.
@@ -1478,11 +1486,15 @@ type QueueWaitOptions struct {
 // wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
 // (queue_job_wait_ms_max).
 func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, wait time.Duration, o *QueueWaitOptions) (v QueueJobRecord, err error) {
+	o = cmp.Or(o, &QueueWaitOptions{})
 	e := encoder{op: &sdk.QueueWaitOperation, route: route}
 	var request wire.QueueWaitRequest
 	request.Route = route
 	request.MessageID = messageID
 	request.Wait = encodeDuration[uint64](&e, "wait", wait, 1)
+	if o.KnownFor != 0 {
+		request.KnownFor, request.HasKnownFor = encodeDuration[uint64](&e, "known_for", o.KnownFor, 1), true
+	}
 	e.wait = sdk.Time(request.Wait, 1)
 	var r wire.QueueWaitReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {

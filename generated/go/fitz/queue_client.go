@@ -92,8 +92,11 @@ func (q *QueueClient) Subscribe(ctx context.Context, pattern string, o *Subscrib
 	return q.engine.subscribe(ctx, &sdk.QueueFeed, pattern, o, false)
 }
 
-func (*QueueClient) receivers() receivers {
-	return receivers{wire.TypeQueueNotify: pushReceiver(&sdk.QueueFeed, decodeQueueHint)}
+func (q *QueueClient) receivers() receivers {
+	return receivers{
+		wire.TypeQueueNotify: pushReceiver(&sdk.QueueFeed, decodeQueueHint),
+		wire.TypeQueueRecall: q.consumers.recall,
+	}
 }
 
 func decodeQueueHint(value []byte) (uint64, any, error) {

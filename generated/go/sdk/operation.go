@@ -21,6 +21,9 @@ type Operation struct {
 
 	// Needs returns the capabilities that a broker must have for a request. It is nil if no request needs any.
 	Needs func(request Message) wire.Capabilities
+	// Shortened returns a copy of a request that waits only so long, for a resend. If it has the field known_for,
+	// waited is added to that. It is nil unless the operation is a generated long poll that changes nothing.
+	Shortened func(request Message, wait, waited time.Duration) Message
 }
 
 // NeedsOf returns the capabilities that a broker must have for a request.
@@ -103,4 +106,10 @@ func Convert[From, To any](items []From, convert func(From) To) []To {
 		out[i] = convert(item)
 	}
 	return out
+}
+
+// setRest sets the wait of a long poll in its unit, rounded up, and to no less than least.
+func setRest[T Number](field *T, wait time.Duration, unitMs int, least T) {
+	unit := time.Duration(unitMs) * time.Millisecond
+	*field = max(T((wait+unit-1)/unit), least)
 }

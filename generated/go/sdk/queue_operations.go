@@ -4,6 +4,7 @@ package sdk
 
 import (
 	"context"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -464,14 +465,26 @@ var QueueWaitOperation = Operation{
 	Name:   "queue.wait",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobControl
+		if m.(*wire.QueueWaitRequest).HasKnownFor {
+			needs |= wire.CapJobEndings
+		}
 		return needs
 	},
 	ReadOnly: true,
-	Type:     wire.TypeQueueWait,
+	Shortened: func(request Message, wait, waited time.Duration) Message {
+		m := *request.(*wire.QueueWaitRequest)
+		setRest(&m.Wait, wait, 1, 0)
+		if ms := waited.Milliseconds(); ms > 0 {
+			m.KnownFor += uint64(ms)
+			m.HasKnownFor = true
+		}
+		return &m
+	},
+	Type: wire.TypeQueueWait,
 }
 
 // QueueWait: read the record of a job once it has finished. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+// queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
 func QueueWait(ctx context.Context, c Caller, request *wire.QueueWaitRequest) (reply wire.QueueWaitReply, err error) {
 	err = c.Exchange(ctx, &QueueWaitOperation, request.Route, request, &reply)
 	return reply, err

@@ -1290,7 +1290,7 @@ type QueueJobRecord struct {
 	Progress string
 	// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
 	Result []byte
-	// Whether its result was not stored because storage was full.
+	// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
 	ResultDropped bool
 }
 
@@ -4410,7 +4410,8 @@ type QueueRemoveRequest struct {
 	Route string
 	// The ID that sending returned.
 	MessageID uint64
-	// Also remove a reserved message. Its handler is cancelled at its next renewal; on the wire only with HasForce.
+	// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says
+	// so; on the wire only with HasForce.
 	Force    bool
 	HasForce bool
 }
@@ -5588,7 +5589,7 @@ func (v *QueueGetReplyView) read(r *codec.Reader) {
 
 // QueueWaitRequest asks for queue.wait (message 222). Read the record of a job once it has finished.
 //
-// Rules: Q-72.
+// Rules.
 type QueueWaitRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -5596,12 +5597,17 @@ type QueueWaitRequest struct {
 	MessageID uint64
 	// How long to wait; in milliseconds, at most queue_job_wait_ms_max.
 	Wait uint64
+	// For how long the caller has known the ID. A broker with memory storage that has started since then reports the job as
+	// unknown, because it issues the same IDs again. The SDK adds the time for which it has waited; in milliseconds, on the
+	// wire only with HasKnownFor.
+	KnownFor    uint64
+	HasKnownFor bool
 }
 
 // Sizes of a QueueWaitRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueWaitRequestMinSize = 20
-	QueueWaitRequestMaxSize = 4116
+	QueueWaitRequestMaxSize = 4125
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5626,13 +5632,21 @@ func (m *QueueWaitRequest) write(w *codec.Writer) {
 	w.U64(m.MessageID)
 	w.U64(m.Wait)
 	w.Range(&fieldQueueWaitRequest_Wait, m.Wait, 0, bounds.QueueJobWaitMsMax)
+	if m.HasKnownFor {
+		w.Bool(m.HasKnownFor)
+	}
+	if m.HasKnownFor {
+		w.U64(m.KnownFor)
+	}
 }
 
 // QueueWaitRequestView is a QueueWaitRequest whose text, bytes and lists alias the value that it was read from.
 type QueueWaitRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Wait      uint64
+	Route       []byte
+	MessageID   uint64
+	Wait        uint64
+	KnownFor    uint64
+	HasKnownFor bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -5647,9 +5661,11 @@ func (v *QueueWaitRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueWaitRequestView) Owned() QueueWaitRequest {
 	return QueueWaitRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Wait:      v.Wait,
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Wait:        v.Wait,
+		KnownFor:    v.KnownFor,
+		HasKnownFor: v.HasKnownFor,
 	}
 }
 
@@ -5658,11 +5674,17 @@ func (v *QueueWaitRequestView) read(r *codec.Reader) {
 	v.MessageID = r.U64(&fieldQueueWaitRequest_MessageID)
 	v.Wait = r.U64(&fieldQueueWaitRequest_Wait)
 	r.Range(&fieldQueueWaitRequest_Wait, v.Wait, 0, bounds.QueueJobWaitMsMax)
+	if r.More() {
+		v.HasKnownFor = r.Bool(&fieldQueueWaitRequest_KnownFor)
+	}
+	if v.HasKnownFor {
+		v.KnownFor = r.U64(&fieldQueueWaitRequest_KnownFor)
+	}
 }
 
 // QueueWaitReply is the success of queue.wait (message 222).
 //
-// Rules: Q-72.
+// Rules.
 type QueueWaitReply struct {
 	// The job.
 	Record QueueJobRecord
@@ -5948,6 +5970,68 @@ func AppendQueueNotifyEncoded(dst []byte, subscriptionID uint64, encodedConcrete
 	dst = codec.AppendU64(dst, delayed)
 	dst = codec.AppendU64(dst, inflight)
 	return dst
+}
+
+// QueueRecall is the value of queue.recall (message 224). Jobs that the session has reserved were cancelled or purged.
+//
+// Sent by the broker.
+//
+// Rules: Q-79.
+type QueueRecall struct {
+	// Their IDs; at most queue_batch_max items.
+	MessageIds []uint64
+}
+
+// Sizes of a QueueRecall on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRecallMinSize = 4
+	QueueRecallMaxSize = 8196
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRecall) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueRecall)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRecall) DecodeValue(value []byte) error {
+	var v QueueRecallView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRecall) write(w *codec.Writer) {
+	writeU64List(w, &fieldQueueRecall_MessageIds, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.MessageIds)
+}
+
+// QueueRecallView is a QueueRecall whose text, bytes and lists alias the value that it was read from.
+type QueueRecallView struct {
+	MessageIds U64List
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRecallView) DecodeValue(value []byte) error {
+	*v = QueueRecallView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueRecall)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRecallView) Owned() QueueRecall {
+	return QueueRecall{
+		MessageIds: v.MessageIds.Owned(),
+	}
+}
+
+func (v *QueueRecallView) read(r *codec.Reader) {
+	v.MessageIds.read(r, &fieldQueueRecall_MessageIds, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
 }
 
 // QueueReservedMessageList is a list inside a received value. It was checked when it was read.

@@ -578,7 +578,7 @@ var (
 	fieldQueueGetReply_Record = codec.Field{Name: "queue.get.reply.record", Clause: rulesQueueGetReply}
 )
 
-const rulesQueueWaitRequest = "Q-72"
+const rulesQueueWaitRequest = "Q-72, Q-78"
 
 // Fields of QueueWaitRequest as errors name them.
 var (
@@ -586,9 +586,10 @@ var (
 	fieldQueueWaitRequest_Route     = codec.Field{Name: "queue.wait.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueWaitRequest}
 	fieldQueueWaitRequest_MessageID = codec.Field{Name: "queue.wait.message_id", Clause: rulesQueueWaitRequest}
 	fieldQueueWaitRequest_Wait      = codec.Field{Name: "queue.wait.wait", Bound: "queue_job_wait_ms_max", Clause: rulesQueueWaitRequest}
+	fieldQueueWaitRequest_KnownFor  = codec.Field{Name: "queue.wait.known_for", Clause: rulesQueueWaitRequest}
 )
 
-const rulesQueueWaitReply = "Q-72"
+const rulesQueueWaitReply = "Q-72, Q-78"
 
 // Fields of QueueWaitReply as errors name them.
 var (
@@ -626,4 +627,12 @@ var (
 	fieldQueueNotify_Ready          = codec.Field{Name: "queue.notify.ready", Clause: rulesQueueNotify}
 	fieldQueueNotify_Delayed        = codec.Field{Name: "queue.notify.delayed", Clause: rulesQueueNotify}
 	fieldQueueNotify_Inflight       = codec.Field{Name: "queue.notify.inflight", Clause: rulesQueueNotify}
+)
+
+const rulesQueueRecall = "Q-79"
+
+// Fields of QueueRecall as errors name them.
+var (
+	valueQueueRecall            = codec.Field{Name: "queue.recall", Clause: rulesQueueRecall}
+	fieldQueueRecall_MessageIds = codec.Field{Name: "queue.recall.message_ids", Bound: "queue_batch_max", Clause: rulesQueueRecall}
 )

@@ -574,7 +574,7 @@ var layoutQueueJobRecord = codec.Layout{
 			Name:  "result_dropped",
 			Field: &fieldQueueJobRecord_ResultDropped,
 			Type:  codec.TypeBool,
-			Doc:   "Whether its result was not stored because storage was full.",
+			Doc:   "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.",
 		},
 	},
 }
@@ -1742,7 +1742,7 @@ var layoutQueueRemoveRequest = codec.Layout{
 			Name:     "force",
 			Field:    &fieldQueueRemoveRequest_Force,
 			Type:     codec.TypeBool,
-			Doc:      "Also remove a reserved message. Its handler is cancelled at its next renewal.",
+			Doc:      "Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says so.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -2215,6 +2215,14 @@ var layoutQueueWaitRequest = codec.Layout{
 			Ranged: true,
 			Most:   bounds.QueueJobWaitMsMax,
 		},
+		{
+			Name:     "known_for",
+			Field:    &fieldQueueWaitRequest_KnownFor,
+			Type:     codec.TypeU64,
+			Doc:      "For how long the caller has known the ID. A broker with memory storage that has started since then reports the job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited.",
+			Unit:     "ms",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -2325,6 +2333,22 @@ var layoutQueueNotify = codec.Layout{
 			Field: &fieldQueueNotify_Inflight,
 			Type:  codec.TypeU64,
 			Doc:   "Messages that are reserved.",
+		},
+	},
+}
+
+var layoutQueueRecall = codec.Layout{
+	Name:  "queue.recall",
+	Doc:   "Jobs that the session has reserved were cancelled or purged.",
+	Value: &valueQueueRecall,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "message_ids",
+			Field: &fieldQueueRecall_MessageIds,
+			Type:  codec.TypeList,
+			Doc:   "Their IDs.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue},
+			Elem:  &codec.LayoutField{Name: "message_ids", Field: &fieldQueueRecall_MessageIds, Type: codec.TypeU64, Doc: "Their IDs."},
 		},
 	},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x2e3b77bfa90f97da
+	SpecFingerprint uint64 = 0xbc578062d2bba99a
 	HelloVersion           = 1
 )
 

@@ -669,7 +669,7 @@ func FuzzQueueGetReply(f *testing.F) {
 }
 
 func FuzzQueueWaitRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueWaitRequest, newValue[QueueWaitRequest], newView[QueueWaitRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000002710")
+	fuzzValue(f, &layoutQueueWaitRequest, newValue[QueueWaitRequest], newView[QueueWaitRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000002710010000000000002710")
 }
 
 func FuzzQueueWaitReply(f *testing.F) {
@@ -686,6 +686,10 @@ func FuzzQueueProgressReply(f *testing.F) {
 
 func FuzzQueueNotify(f *testing.F) {
 	fuzzValue(f, &layoutQueueNotify, newValue[QueueNotify], newView[QueueNotifyView], "00000000000000050000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000000000005")
+}
+
+func FuzzQueueRecall(f *testing.F) {
+	fuzzValue(f, &layoutQueueRecall, newValue[QueueRecall], newView[QueueRecallView], "000000010000000000000005")
 }
 
 func FuzzStreamEntry(f *testing.F) {

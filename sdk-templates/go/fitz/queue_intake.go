@@ -14,6 +14,8 @@ type intake struct {
 	taking       bool   // a TAKE awaits its reply, or the backoff after a failed one runs
 	takeFailures int    // in a row
 	buffer       []*job // whose handlers have not started, oldest first
+
+	recalled map[uint64]bool // IDs of the jobs that were cancelled since the TAKE was sent; nil if there is none
 }
 
 // terms returns what a TAKE asks for. The lock is held once the consumer runs.
@@ -123,6 +125,7 @@ func (k *QueueConsumer) finishTake(deliveries []*delivery) {
 		d.job = &job{delivery: d, consumer: k, since: now, deadline: expiry(d.reserved, d.reservation)}
 		k.buffer = append(k.buffer, d.job)
 	}
+	k.releaseRecalled()
 	k.reviewBuffer(now)
 	k.dispatch()
 }

@@ -4,7 +4,6 @@ package fitz
 
 import (
 	"context"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -28,8 +27,6 @@ func (q *QueueClient) askWith(
 		return c.enqueue(ctx, e, m, attachment, m.HasKey, reply)
 	case *wire.QueueEnqueueBatchRequest:
 		return c.enqueue(ctx, e, m, nil, m.HasKey, reply)
-	case *wire.QueueWaitRequest:
-		return c.poll(ctx, variant(*e.op, e.op.Name, e.op.NeedsOf(m)), e.route, jobWait{m}, reply, e.wait)
 	}
 	err := c.poll(ctx, e.op, e.route, request, reply, e.wait)
 	if read, ok := reply.(*wire.QueueReadBodyReply); ok && err == nil {
@@ -37,8 +34,3 @@ func (q *QueueClient) askWith(
 	}
 	return err
 }
-
-// jobWait is a WAIT whose time does not start again after a lost session.
-type jobWait struct{ *wire.QueueWaitRequest }
-
-func (w jobWait) shorten(wait time.Duration) { w.Wait = ceilMs(wait) }

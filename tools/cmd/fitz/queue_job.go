@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"time"
 
@@ -25,12 +26,13 @@ type jobArgs struct {
 }
 
 const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is unknown,
-unless it or its queue has --keep-finished. --raw prints only the result. The command needs write permission on the queue.`
+unless it or its queue has --keep-finished; "queue wait" also knows one that has just ended. --raw prints only the result.
+The command needs write permission on the queue.`
 
 // show prints a record.
 func (j *jobArgs) show(a *app, r fitz.QueueJobRecord) error {
 	if r.ResultDropped {
-		a.note("the result of job %d was not stored, because storage was full", j.ID)
+		a.note("the result of job %d is gone: storage was full, or the job has no record (see --keep-finished)", j.ID)
 	}
 	if j.Output.Raw {
 		return a.printer(j.Output).show(nil, "result", "", r.Result)
@@ -112,7 +114,7 @@ type queueWaitCmd struct {
 // Help is the long help text.
 func (*queueWaitCmd) Help() string {
 	return `Exit codes: 0 the job is completed, 1 it is unknown or the request was rejected, 3 it is a dead letter, 4 it was cancelled,
-124 --timeout has passed. The record is printed as by "fitz queue get".
+124 --timeout has passed. The record is printed as by "fitz queue get". The wait outlasts restarts and failovers of the broker.
 
 ` + recordHelp
 }
@@ -155,17 +157,18 @@ var finishedCodes = map[fitz.QueueJobState]int{
 }
 
 // wait returns the record at the job's end or after the timeout, which may take several of the
-// broker's longest waits.
+// broker's longest waits. An outage at the end of one of them does not end the command.
 func (c *queueWaitCmd) wait(
 	ctx context.Context, queue *fitz.QueueClient, timeout time.Duration,
 ) (fitz.QueueJobRecord, error) {
 	const longest = bounds.QueueJobWaitMsMax * time.Millisecond
-	for left := timeout; ; left -= longest {
-		if timeout == 0 {
+	for began, left := time.Now(), timeout; ; left = max(timeout-time.Since(began), 0).Truncate(time.Millisecond) {
+		last := timeout > 0 && left <= longest
+		if !last {
 			left = longest
 		}
-		r, err := queue.Wait(ctx, c.Job.Route, c.Job.ID, min(left, longest), nil)
-		if _, finished := finishedCodes[r.State]; err != nil || finished || timeout > 0 && left <= longest {
+		r, err := queue.Wait(ctx, c.Job.Route, c.Job.ID, left, nil)
+		if _, finished := finishedCodes[r.State]; finished || last || err != nil && !errors.Is(err, fitz.ErrRequestTimeout) {
 			return r, err
 		}
 	}

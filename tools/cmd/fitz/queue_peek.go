@@ -89,7 +89,7 @@ func infoObject(route string, m fitz.QueueMessageInfo) map[string]any {
 type queueCancelCmd struct {
 	Route string `arg:"" help:"queue://realm/area/resource"`
 	ID    uint64 `arg:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
-	Force bool   `help:"Also remove a message that is reserved. Its handler is cancelled at its next renewal."`
+	Force bool   `help:"Also remove a message that is reserved. Its handler is cancelled at once."`
 }
 
 // Help is the long help text.

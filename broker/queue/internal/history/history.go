@@ -6,6 +6,8 @@
 // follower's mirror keeps too. One sweep at a time reads a slice of the records that must go and
 // deletes them, so the counts stay exact.
 //
+// [Endings] has the latest endings in memory, also of jobs without a record.
+//
 // The family lock protects the Index and the [Sweeper]. A [Reader] needs no lock, and a sweep reads
 // without it.
 package history

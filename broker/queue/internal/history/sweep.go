@@ -30,6 +30,7 @@ type Sweeper struct {
 	metrics  *metrics.Queue
 	running  bool
 	purges   []*purge
+	late     amendments
 	warnedAt clock.Instant // of evictions; 0 for never
 }
 
@@ -73,7 +74,7 @@ func (s *Sweeper) Schedule() {
 	now := Reader{s.family}.reachedMs()
 	switch {
 	case s.running:
-	case len(s.purges) > 0, s.index.count > s.family.Limits.QueueRecordsMax:
+	case len(s.late.queued) > 0, len(s.purges) > 0, s.index.count > s.family.Limits.QueueRecordsMax:
 		s.sweepAfter(0)
 	case s.index.count > 0:
 		s.sweepAfter(domain.Ms(int64(min(max(s.index.earliestMs, now)-now, uint64(sweepHorizon.Milliseconds())))))
@@ -92,10 +93,12 @@ func (s *Sweeper) sweepAfter(wait time.Duration) {
 func (s *Sweeper) Expire() {
 	from, until := s.index.earliestMs, Reader{s.family}.reachedMs()
 	switch excess := s.index.count - s.family.Limits.QueueRecordsMax; {
-	case len(s.purges) == 0 && excess <= 0 && from > until:
+	case len(s.late.queued) == 0 && len(s.purges) == 0 && excess <= 0 && from > until:
 		s.Schedule()
 	case s.family.Store.Refusal(store.Removing) != "":
 		s.sweepAfter(sweepRetry)
+	case len(s.late.queued) > 0:
+		s.amendSlice()
 	case len(s.purges) > 0:
 		s.purgeSlice(s.purges[0])
 	case from <= until:
@@ -134,7 +137,7 @@ func (s *Sweeper) sweepExpired(from, until uint64) {
 
 // proceed follows a sweep. One that could not read is not repeated at once.
 func (s *Sweeper) proceed(succeeded bool) {
-	if succeeded || len(s.purges) > 0 {
+	if succeeded || len(s.purges) > 0 || len(s.late.queued) > 0 {
 		s.Schedule()
 	} else {
 		s.sweepAfter(sweepHorizon)

@@ -122,6 +122,10 @@ const (
 	NotCompleted // format 1 counted attempts without a reason
 	ReasonDropped
 	Unreadable // from format 3 on
+
+	// Only a record has these two, from format 10 on.
+	CompletedAfterCancel
+	CommitAfterCancel
 )
 
 var causeTexts = [...]string{
@@ -131,6 +135,9 @@ var causeTexts = [...]string{
 	NotCompleted:       "the reservation ended without completion",
 	ReasonDropped:      "the reason was not stored because storage was full",
 	Unreadable:         "the stored message is corrupt",
+
+	CompletedAfterCancel: "completed after it was cancelled",
+	CommitAfterCancel:    "its handler finished after it was cancelled, and its commit was rejected",
 }
 
 func (c Cause) String() string { return causeTexts[c] }

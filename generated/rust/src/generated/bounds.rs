@@ -635,6 +635,12 @@ pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
 /// Records of finished jobs, per family.
 pub const QUEUE_RECORDS_MAX: u64 = 1000000;
 
+/// Endings of jobs in memory, per family.
+pub const QUEUE_ENDINGS_MAX: u64 = 8192;
+
+/// Bytes, per results, groups and unique keys of a family's endings.
+pub const QUEUE_ENDINGS_BYTES_MAX: u64 = 1048576;
+
 /// Deliveries, per rate and burst of a queue.
 pub const QUEUE_RATE_MAX: u64 = 1000000;
 

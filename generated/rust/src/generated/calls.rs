@@ -182,6 +182,7 @@ async fn method_queue_get(client: &crate::Client, v: &NamedValue) -> Result<Name
 
 async fn method_queue_wait(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueWaitOptions::default();
+    let out = match v.get("known_for") { Some(x) => out.known_for(std::time::Duration::from_millis(x.parse()?)), None => out };
     let r = client.queue().wait(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, std::time::Duration::from_millis(v.field("wait")?.parse()?), out).await?;
     Ok(show_queue_job_record(r))
 }

@@ -606,7 +606,7 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
     pub result: Vec<u8>,
-    /// Whether its result was not stored because storage was full.
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     pub result_dropped: bool,
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
     pub sent_at: Option<std::time::SystemTime>,
@@ -1790,8 +1790,9 @@ pub struct QueueCancelOptions {
 }
 
 impl QueueCancelOptions {
-    /// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_control.
+    /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+    /// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
     #[must_use]
     pub fn force(mut self, force: bool) -> Self {
         self.force = force;
@@ -2125,14 +2126,28 @@ impl crate::QueueClient {
 /// The options of queue.wait.
 #[derive(Clone, Debug, Default)]
 pub struct QueueWaitOptions {
-    _private: (),
+    pub(crate) known_for: std::time::Duration,
+}
+
+impl QueueWaitOptions {
+    /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+    /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
+    /// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
+    /// the broker lacks the capability job_endings.
+    #[must_use]
+    pub fn known_for(mut self, known_for: std::time::Duration) -> Self {
+        self.known_for = known_for;
+        self
+    }
 }
 
 impl crate::QueueClient {
     /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
-    /// returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
-    /// It needs await access, which write access includes. Its time limit grows by wait, and cancelling it ends the
-    /// wait in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+    /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
+    /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
+    /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
+    /// grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     ///
     /// route: The queue.
     ///
@@ -2145,12 +2160,13 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
-    pub async fn wait(&self, route: impl AsRef<str>, message_id: u64, wait: std::time::Duration, _options: QueueWaitOptions) -> Result<QueueJobRecord, Error> {
+    pub async fn wait(&self, route: impl AsRef<str>, message_id: u64, wait: std::time::Duration, options: QueueWaitOptions) -> Result<QueueJobRecord, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_WAIT, route.as_ref(), || {
             Ok(super::queue::QueueWaitRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
                 wait: crate::core::options::units::<u64>("wait", wait, 1)?,
+                known_for: crate::core::method::unless_zero(crate::core::options::units::<u64>("known_for", options.known_for, 1)?),
                 ..Default::default()
             })
         });

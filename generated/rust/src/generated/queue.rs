@@ -652,7 +652,7 @@ pub struct QueueJobRecord {
     pub progress: String,
     /// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
     pub result: Vec<u8>,
-    /// Whether its result was not stored because storage was full.
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
     pub result_dropped: bool,
     pub _extensible: (),
 }
@@ -1848,7 +1848,8 @@ pub struct QueueRemoveRequest {
     pub route: String,
     /// The ID that sending returned.
     pub message_id: u64,
-    /// Also remove a reserved message. Its handler is cancelled at its next renewal.
+    /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+    /// says so.
     pub force: Option<bool>,
     pub _extensible: (),
 }
@@ -2305,7 +2306,7 @@ impl Record for QueueGetReply {
 }
 
 /// Read the record of a job once it has finished.
-/// Rules: Q-72.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueWaitRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -2314,6 +2315,10 @@ pub struct QueueWaitRequest {
     pub message_id: u64,
     /// How long to wait; in milliseconds, at most queue_job_wait_ms_max.
     pub wait: u64,
+    /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+    /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited; in
+    /// milliseconds.
+    pub known_for: Option<u64>,
     pub _extensible: (),
 }
 
@@ -2322,18 +2327,25 @@ impl Record for QueueWaitRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
         w.field("wait", "queue_job_wait_ms_max").ranged(self.wait, 0, bounds::QUEUE_JOB_WAIT_MS_MAX.into());
+        if self.known_for.is_some() {
+            w.flag(self.known_for.is_some());
+        }
+        if let Some(v) = &self.known_for {
+            w.field("known_for", "").u64(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let wait = r.ranged(0, bounds::QUEUE_JOB_WAIT_MS_MAX.into())?;
-        Ok(Self { route, message_id, wait, _extensible: () })
+        let known_for = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, message_id, wait, known_for, _extensible: () })
     }
 }
 
 /// Read the record of a job once it has finished.
-/// Rules: Q-72.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueWaitReply {
     /// The job.
@@ -2442,6 +2454,30 @@ impl Record for QueueNotify {
 
 impl Message for QueueNotify {
     const TYPE: u16 = 209;
+}
+
+/// Jobs that the session has reserved were cancelled or purged.
+/// Rules: Q-79.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRecall {
+    /// Their IDs; at most queue_batch_max items.
+    pub message_ids: Vec<u64>,
+    pub _extensible: (),
+}
+
+impl Record for QueueRecall {
+    fn write(&self, w: &mut Writer) {
+        w.field("message_ids", "queue_batch_max").list(Ends::Count(32), &self.message_ids, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| w.field("message_ids", "").u64(*v));
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let message_ids = r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| r.u64())?;
+        Ok(Self { message_ids, _extensible: () })
+    }
+}
+
+impl Message for QueueRecall {
+    const TYPE: u16 = 224;
 }
 
 impl Later for QueueEntryJobControl {
@@ -3098,6 +3134,7 @@ impl Request for QueueWaitRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::JOB_CONTROL
+            | (if self.known_for.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 
     fn wait(&self) -> std::time::Duration {

@@ -155,6 +155,7 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "queue.progress", kind: 223, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueProgressRequest> },
     RecordCodec { name: "queue.progress", kind: 223, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueProgressReply> },
     RecordCodec { name: "queue.notify", kind: 209, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueNotify> },
+    RecordCodec { name: "queue.recall", kind: 224, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueRecall> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamBeginRequest> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamBeginReply> },
     RecordCodec { name: "stream.append", kind: 601, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamAppendRequest> },

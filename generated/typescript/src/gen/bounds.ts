@@ -636,6 +636,12 @@ export const queueKeepMsMax = 31536000000;
 /** Records of finished jobs, per family. */
 export const queueRecordsMax = 1000000;
 
+/** Endings of jobs in memory, per family. */
+export const queueEndingsMax = 8192;
+
+/** Bytes, per results, groups and unique keys of a family's endings. */
+export const queueEndingsBytesMax = 1048576;
+
 /** Deliveries, per rate and burst of a queue. */
 export const queueRateMax = 1000000;
 

@@ -89,7 +89,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueJobRecord(r);
   }
   if (name === 'queue.wait') {
-    const r = await $queue(client).wait(v['route'] as string, BigInt(String(v['message_id'])), Number(v['wait']), { signal });
+    const r = await $queue(client).wait(v['route'] as string, BigInt(String(v['message_id'])), Number(v['wait']), { ...(Object.hasOwn(v, 'known_for') ? { knownForMs: Number(v['known_for']) } : {}), signal });
     return showQueueJobRecord(r);
   }
   if (name === 'stream.delete') {

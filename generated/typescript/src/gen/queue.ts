@@ -553,7 +553,7 @@ export interface QueueJobRecord {
   readonly progress: string;
   /** The result that its handler has set, or empty; at most queue_result_bytes_max bytes. */
   readonly result: Uint8Array;
-  /** Whether its result was not stored because storage was full. */
+  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
   readonly resultDropped: boolean;
 }
 
@@ -1738,7 +1738,10 @@ export interface QueueRemoveRequest {
   readonly route: string;
   /** The ID that sending returned. */
   readonly messageId: bigint;
-  /** Also remove a reserved message. Its handler is cancelled at its next renewal. */
+  /**
+   * Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+   * says so.
+   */
   readonly force?: boolean | undefined;
 }
 
@@ -2165,7 +2168,7 @@ function readQueueGetReply(r: Reader): QueueGetReply {
 
 /**
  * Read the record of a job once it has finished.
- * Rules: Q-72.
+ * Rules: Q-72, Q-78.
  */
 export interface QueueWaitRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -2174,24 +2177,35 @@ export interface QueueWaitRequest {
   readonly messageId: bigint;
   /** How long to wait; in milliseconds, at most queue_job_wait_ms_max. */
   readonly wait: bigint;
+  /**
+   * For how long the caller has known the ID. A broker with memory storage that has started since then reports the job
+   * as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited; in milliseconds.
+   */
+  readonly knownFor?: bigint | undefined;
 }
 
 function writeQueueWaitRequest(w: Writer, v: QueueWaitRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('message_id').u64(v.messageId);
   w.field('wait', 'queue_job_wait_ms_max').u64(w.range(v.wait, 0, queueJobWaitMsMax));
+  if (v.knownFor !== undefined) {
+    if (w.flag(v.knownFor)) {
+      w.field('known_for').u64(v.knownFor);
+    }
+  }
 }
 
 function readQueueWaitRequest(r: Reader): QueueWaitRequest {
   const $route = r.route(routeBytesMax);
   const $messageId = r.u64();
   const $wait = r.range(r.u64(), 0, queueJobWaitMsMax);
-  return { route: $route, messageId: $messageId, wait: $wait };
+  const $knownFor = r.more && r.bool() ? r.u64() : undefined;
+  return { route: $route, messageId: $messageId, wait: $wait, knownFor: $knownFor };
 }
 
 /**
  * Read the record of a job once it has finished.
- * Rules: Q-72.
+ * Rules: Q-72, Q-78.
  */
 export interface QueueWaitReply {
   /** The job. */
@@ -2287,6 +2301,26 @@ function readQueueNotify(r: Reader): QueueNotify {
   const $delayed = r.u64();
   const $inflight = r.u64();
   return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, ready: $ready, delayed: $delayed, inflight: $inflight };
+}
+
+/**
+ * Jobs that the session has reserved were cancelled or purged.
+ * Rules: Q-79.
+ */
+export interface QueueRecall {
+  /** Their IDs; at most queue_batch_max items. */
+  readonly messageIds: readonly bigint[];
+}
+
+function writeQueueRecall(w: Writer, v: QueueRecall): void {
+  w.field('message_ids', 'queue_batch_max');
+  w.u32(v.messageIds.length);
+  w.list(v.messageIds, queueBatchMax, recordValueMax, (w, v) => w.field('message_ids').u64(v));
+}
+
+function readQueueRecall(r: Reader): QueueRecall {
+  const $messageIds = r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64());
+  return { messageIds: $messageIds };
 }
 
 /**
@@ -2627,7 +2661,7 @@ export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
 /**
  * Read the record of a job once it has finished.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
- * Rules: Q-72.
+ * Rules: Q-72, Q-78.
  */
 export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
   name: 'queue.wait',
@@ -2637,7 +2671,7 @@ export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
   waitsForData: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.jobControl,
+  needs: (request) => Capability.jobControl | (request.knownFor !== undefined ? Capability.jobEndings : 0n),
   waitMs: ($request) => Number($request.wait) * 1,
   afterWaiting: ($request, $ms) => ({ ...$request, wait: BigInt(Math.max(Math.ceil(Number($request.wait) - $ms / 1), Number(0))) }),
   request: /* @__PURE__ */ codec(writeQueueWaitRequest, readQueueWaitRequest),
@@ -2714,3 +2748,9 @@ export const queueFeed: Feed<QueueSubscribeRequest, QueueSubscribeReply, QueueUn
  * Rules: Q-19.
  */
 export const queueNotify: Message<QueueNotify> = /* @__PURE__ */ message(209, writeQueueNotify, readQueueNotify);
+
+/**
+ * Jobs that the session has reserved were cancelled or purged.
+ * Rules: Q-79.
+ */
+export const queueRecall: Message<QueueRecall> = /* @__PURE__ */ message(224, writeQueueRecall, readQueueRecall);

@@ -432,7 +432,7 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
   readonly progress: string;
   /** The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max). */
   readonly result: Payload;
-  /** Whether its result was not stored because storage was full. */
+  /** Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait. */
   readonly resultDropped: boolean;
   /** When the broker accepted it. It is truncated to milliseconds. The default is unset. */
   readonly sentAt?: Date | undefined;
@@ -711,8 +711,9 @@ export interface PeekOptions extends CallOptions {
 /** The options of queue.cancel. */
 export interface QueueCancelOptions extends CallOptions {
   /**
-   * Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
-   * fails with conn.unsupported if the broker lacks the capability job_control.
+   * Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+   * says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
    */
   readonly force?: boolean | undefined;
 }
@@ -793,6 +794,13 @@ export interface QueueGetOptions extends CallOptions {
 
 /** The options of queue.wait. */
 export interface QueueWaitOptions extends CallOptions {
+  /**
+   * For how long the caller has known the ID. A broker with memory storage that has started since then reports the job
+   * as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a whole
+   * number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_endings.
+   */
+  readonly knownForMs?: number | undefined;
 }
 
 /** The generated methods of the queue client. */
@@ -1066,9 +1074,11 @@ export class QueueMethods {
 
   /**
    * Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
-   * returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown. It
-   * needs await access, which write access includes. Its time limit grows by wait, and cancelling it ends the wait in
-   * the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+   * returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
+   * finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since the
+   * broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit grows by
+   * wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks the
+   * capability job_control.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
    * storage.corrupt.
    * route: The queue.
@@ -1077,11 +1087,12 @@ export class QueueMethods {
    * (queue_job_wait_ms_max).
    */
   async wait(route: string, messageId: bigint, waitMs: number, options: QueueWaitOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['knownForMs', 'signal'], this.#engine);
     const $request = (): QueueWaitRequest => ({
       route: route,
       messageId: messageId,
       wait: BigInt(units('waitMs', waitMs, 1)),
+      knownFor: options.knownForMs === undefined ? undefined : unlessZero(BigInt(units('knownForMs', options.knownForMs, 1))),
     });
     const $r = await ask(this.#engine, queueWait, route, $request, options.signal);
     return decodeQueueJobRecord($r.record);

@@ -645,6 +645,12 @@ internal static class Bounds
     /// <summary>Records of finished jobs, per family.</summary>
     public const int QueueRecordsMax = 1000000;
 
+    /// <summary>Endings of jobs in memory, per family.</summary>
+    public const int QueueEndingsMax = 8192;
+
+    /// <summary>Bytes, per results, groups and unique keys of a family's endings.</summary>
+    public const int QueueEndingsBytesMax = 1048576;
+
     /// <summary>Deliveries, per rate and burst of a queue.</summary>
     public const int QueueRateMax = 1000000;
 

@@ -82,7 +82,7 @@ public static partial class Methods
         }
         if (name == "queue.wait")
         {
-            var r = await client.Queue.WaitAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Units.Time(Parse<ulong>(v["wait"]!), 1), new QueueWaitOptions {  }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.WaitAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Units.Time(Parse<ulong>(v["wait"]!), 1), new QueueWaitOptions { KnownFor = v["known_for"] is { } _someKnownFor ? Units.Time(Parse<ulong>(_someKnownFor), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false);
             return Show(r);
         }
         if (name == "stream.delete")

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0x2e3b77bfa90f97da;
+    public const ulong SpecFingerprint = 0xbc578062d2bba99a;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -300,7 +300,7 @@ public enum QueueJobState : byte
 /// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
 /// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
 /// <param name="Result">The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
-/// <param name="ResultDropped">Whether its result was not stored because storage was full.</param>
+/// <param name="ResultDropped">Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.</param>
 public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
 {
     /// <summary>When the broker accepted it. It is truncated to milliseconds. The default is unset.</summary>
@@ -1101,8 +1101,9 @@ public partial class QueueClient
 public sealed record QueueCancelOptions
 {
     /// <summary>
-    /// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
-    /// fails with conn.unsupported if the broker lacks the capability job_control.
+    /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+    /// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
     /// </summary>
     public bool Force { get; init; }
 }
@@ -1395,15 +1396,24 @@ public partial class QueueClient
 /// <summary>The options of queue.wait.</summary>
 public sealed record QueueWaitOptions
 {
+    /// <summary>
+    /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+    /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited. It is a
+    /// whole number of milliseconds and is never rounded. The default is 0. Setting it fails with conn.unsupported if
+    /// the broker lacks the capability job_endings.
+    /// </summary>
+    public TimeSpan KnownFor { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
     /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
-    /// returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
-    /// It needs await access, which write access includes. Its time limit grows by wait, and cancelling it ends the
-    /// wait in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+    /// returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that has
+    /// finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max) since
+    /// the broker's start, or has keep_finished. It needs await access, which write access includes. Its time limit
+    /// grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the broker lacks
+    /// the capability job_control.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
     /// storage.corrupt.
     /// </summary>
@@ -1414,6 +1424,7 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<QueueJobRecord> WaitAsync(string route, ulong messageId, TimeSpan wait, QueueWaitOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueWaitRequest Request() => Failures.Before("queue.wait", route, () =>
         {
             return new Wire.QueueWaitRequest
@@ -1421,6 +1432,7 @@ public partial class QueueClient
                 Route = route,
                 MessageId = messageId,
                 Wait = Units.Of<ulong>("wait", wait, 1),
+                KnownFor = Conversions.UnlessZero(Units.Of<ulong>("KnownFor", options.KnownFor, 1)),
             };
         });
         Wire.QueueWaitReply _reply = await Engine.AskAsync(Wire.Operations.QueueWait, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);

@@ -705,7 +705,9 @@ internal sealed record QueueJobRecord
     /// <summary>The result that its handler has set, or empty; at most queue_result_bytes_max bytes.</summary>
     public required byte[] Result { get; init; }
 
-    /// <summary>Whether its result was not stored because storage was full.</summary>
+    /// <summary>
+    /// Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait.
+    /// </summary>
     public required bool ResultDropped { get; init; }
 }
 
@@ -2249,7 +2251,10 @@ internal sealed record QueueRemoveRequest
     /// <summary>The ID that sending returned.</summary>
     public required ulong MessageId { get; init; }
 
-    /// <summary>Also remove a reserved message. Its handler is cancelled at its next renewal.</summary>
+    /// <summary>
+    /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+    /// says so.
+    /// </summary>
     public bool? Force { get; init; }
 }
 
@@ -2821,7 +2826,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of a job once it has finished.
-/// Rules: Q-72.
+/// Rules.
 /// </summary>
 internal sealed record QueueWaitRequest
 {
@@ -2833,6 +2838,13 @@ internal sealed record QueueWaitRequest
 
     /// <summary>How long to wait; in milliseconds, at most queue_job_wait_ms_max.</summary>
     public required ulong Wait { get; init; }
+
+    /// <summary>
+    /// For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+    /// job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited; in
+    /// milliseconds.
+    /// </summary>
+    public ulong? KnownFor { get; init; }
 }
 
 internal static partial class Codecs
@@ -2842,6 +2854,11 @@ internal static partial class Codecs
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
         w.Field("wait", "queue_job_wait_ms_max").U64(w.Within(v.Wait, 0, Bounds.QueueJobWaitMsMax));
+        if (v.KnownFor is not null) w.Flag(v.KnownFor is not null);
+        if (v.KnownFor is { } _knownFor)
+        {
+            w.Field("known_for", "").U64(_knownFor);
+        }
     }
 
     public static QueueWaitRequest ReadQueueWaitRequest(Reader r)
@@ -2849,13 +2866,14 @@ internal static partial class Codecs
         string _route = r.Route(Bounds.RouteBytesMax);
         ulong _messageId = r.U64();
         ulong _wait = r.Within(r.U64(), 0, Bounds.QueueJobWaitMsMax);
-        return new() { Route = _route, MessageId = _messageId, Wait = _wait };
+        ulong? _knownFor = r.More && r.Flag() ? r.U64() : null;
+        return new() { Route = _route, MessageId = _messageId, Wait = _wait, KnownFor = _knownFor };
     }
 }
 
 /// <summary>
 /// Read the record of a job once it has finished.
-/// Rules: Q-72.
+/// Rules.
 /// </summary>
 internal sealed record QueueWaitReply
 {
@@ -2981,6 +2999,32 @@ internal static partial class Codecs
         ulong _delayed = r.U64();
         ulong _inflight = r.U64();
         return new() { SubscriptionId = _subscriptionId, ConcreteRoute = _concreteRoute, Ready = _ready, Delayed = _delayed, Inflight = _inflight };
+    }
+}
+
+/// <summary>
+/// Jobs that the session has reserved were cancelled or purged.
+/// Rules: Q-79.
+/// </summary>
+internal sealed record QueueRecall
+{
+    /// <summary>Their IDs; at most queue_batch_max items.</summary>
+    public required IReadOnlyList<ulong> MessageIds { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRecall(Writer w, QueueRecall v)
+    {
+        w.Field("message_ids", "queue_batch_max");
+        w.U32((uint)v.MessageIds.Count);
+        w.List(v.MessageIds, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("message_ids", "").U64(v));
+    }
+
+    public static QueueRecall ReadQueueRecall(Reader r)
+    {
+        IReadOnlyList<ulong> _messageIds = r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.RecordValueMax, r => r.U64());
+        return new() { MessageIds = _messageIds };
     }
 }
 
@@ -3347,7 +3391,7 @@ internal static partial class Operations
     /// Read the record of a job once it has finished.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
     /// storage.corrupt.
-    /// Rules: Q-72.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueWaitRequest, QueueWaitReply> QueueWait = new()
     {
@@ -3358,7 +3402,7 @@ internal static partial class Operations
         WaitsForData = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl,
+        Needs = request => Capability.JobControl | (request.KnownFor is null ? 0 : Capability.JobEndings),
         Parks = true,
         Wait = request => Units.Time(request.Wait, 1),
         Shorten = (request, rest) => request with { Wait = Units.Ceiling<ulong>(rest, 1, least: 0) },
@@ -3431,6 +3475,12 @@ internal static partial class Messages
     /// Rules: Q-19.
     /// </summary>
     public static readonly Message<QueueNotify> QueueNotify = new(209, Codecs.WriteQueueNotify, Codecs.ReadQueueNotify);
+
+    /// <summary>
+    /// Jobs that the session has reserved were cancelled or purged.
+    /// Rules: Q-79.
+    /// </summary>
+    public static readonly Message<QueueRecall> QueueRecall = new(224, Codecs.WriteQueueRecall, Codecs.ReadQueueRecall);
 }
 
 internal static partial class Feeds

@@ -141,6 +141,7 @@ internal static class Records
         RecordCodec.Of("queue.progress", 223, false, false, Operations.QueueProgress.Request),
         RecordCodec.Of("queue.progress", 223, true, true, Operations.QueueProgress.Reply),
         RecordCodec.Of("queue.notify", 209, true, false, Messages.QueueNotify),
+        RecordCodec.Of("queue.recall", 224, true, false, Messages.QueueRecall),
         RecordCodec.Of("stream.begin", 600, false, false, Operations.StreamBegin.Request),
         RecordCodec.Of("stream.begin", 600, true, true, Operations.StreamBegin.Reply),
         RecordCodec.Of("stream.append", 601, false, false, Operations.StreamAppend.Request),

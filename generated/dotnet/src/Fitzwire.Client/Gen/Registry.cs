@@ -67,6 +67,7 @@ internal static class Registry
         221 => RecordClass.Request,
         222 => RecordClass.Request,
         223 => RecordClass.Request,
+        224 => RecordClass.Push,
         240 => RecordClass.Control,
         241 => RecordClass.Control,
         242 => RecordClass.Control,

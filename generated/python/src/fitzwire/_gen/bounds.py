@@ -640,6 +640,12 @@ QUEUE_KEEP_MS_MAX: Final = 31536000000
 QUEUE_RECORDS_MAX: Final = 1000000
 """Records of finished jobs, per family."""
 
+QUEUE_ENDINGS_MAX: Final = 8192
+"""Endings of jobs in memory, per family."""
+
+QUEUE_ENDINGS_BYTES_MAX: Final = 1048576
+"""Bytes, per results, groups and unique keys of a family's endings."""
+
 QUEUE_RATE_MAX: Final = 1000000
 """Deliveries, per rate and burst of a queue."""
 

@@ -482,6 +482,8 @@ async def call_Queue_wait(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     if "wait" in v:
         given["wait"] = int(v["wait"]) / 1000
+    if "known_for" in v:
+        given["known_for"] = int(v["known_for"]) / 1000
     r = await client.queue.wait(**given)
     return show_queue_job_record(r)
 

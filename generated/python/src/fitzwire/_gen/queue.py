@@ -612,7 +612,7 @@ class QueueJobRecord:
     result: bytes
     """The result that its handler has set, or empty; at most queue_result_bytes_max bytes."""
     result_dropped: bool
-    """Whether its result was not stored because storage was full."""
+    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
 
 
 def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
@@ -1853,7 +1853,9 @@ class QueueRemoveRequest:
     message_id: int
     """The ID that sending returned."""
     force: bool | None = None
-    """Also remove a reserved message. Its handler is cancelled at its next renewal."""
+    """Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
+    says so.
+    """
 
 
 def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
@@ -2305,7 +2307,7 @@ def read_queue_get_reply(r: Reader) -> QueueGetReply:
 @dataclass(slots=True, kw_only=True)
 class QueueWaitRequest:
     """Read the record of a job once it has finished.
-    Rules: Q-72.
+    Rules: Q-72, Q-78.
     """
 
     route: str
@@ -2314,25 +2316,34 @@ class QueueWaitRequest:
     """The ID that sending returned."""
     wait: int
     """How long to wait; in milliseconds, at most queue_job_wait_ms_max."""
+    known_for: int | None = None
+    """For how long the caller has known the ID. A broker with memory storage that has started since then reports the
+    job as unknown, because it issues the same IDs again. The SDK adds the time for which it has waited; in
+    milliseconds.
+    """
 
 
 def write_queue_wait_request(w: Writer, v: QueueWaitRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("message_id", "").u64(v.message_id)
     w.field("wait", "queue_job_wait_ms_max").u64(w.within(v.wait, 0, QUEUE_JOB_WAIT_MS_MAX))
+    if v.known_for is not None:
+        w.flag(True)
+        w.field("known_for", "").u64(v.known_for)
 
 
 def read_queue_wait_request(r: Reader) -> QueueWaitRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _message_id = r.u64()
     _wait = r.within(r.u64(), 0, QUEUE_JOB_WAIT_MS_MAX)
-    return QueueWaitRequest(route=_route, message_id=_message_id, wait=_wait)
+    _known_for = r.u64() if r.more and r.flag() else None
+    return QueueWaitRequest(route=_route, message_id=_message_id, wait=_wait, known_for=_known_for)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueWaitReply:
     """Read the record of a job once it has finished.
-    Rules: Q-72.
+    Rules: Q-72, Q-78.
     """
 
     record: QueueJobRecord
@@ -2436,6 +2447,27 @@ def read_queue_notify(r: Reader) -> QueueNotify:
         delayed=_delayed,
         inflight=_inflight,
     )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueRecall:
+    """Jobs that the session has reserved were cancelled or purged.
+    Rules: Q-79.
+    """
+
+    message_ids: tuple[int, ...]
+    """Their IDs; at most queue_batch_max items."""
+
+
+def write_queue_recall(w: Writer, v: QueueRecall) -> None:
+    w.field("message_ids", "queue_batch_max")
+    w.u32(len(v.message_ids))
+    w.items(v.message_ids, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("message_ids", "").u64(v))
+
+
+def read_queue_recall(r: Reader) -> QueueRecall:
+    _message_ids = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64())
+    return QueueRecall(message_ids=_message_ids)
 
 QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operation(
     name="queue.send",
@@ -2761,14 +2793,18 @@ QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
     waits_for_data=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_CONTROL,
-    shortened=lambda request, seconds: replace(request, wait=max(round(seconds * 1000), 1)),
+    needs=lambda request: Capability.JOB_CONTROL | (0 if request.known_for is None else Capability.JOB_ENDINGS),
+    shortened=lambda request, seconds, waited: replace(
+        request,
+        wait=max(round(seconds * 1000), 1),
+        known_for=(request.known_for or 0) + int(waited * 1000) or None,
+    ),
     request=Codec(write=write_queue_wait_request, read=read_queue_wait_request),
     reply=Codec(write=write_queue_wait_reply, read=read_queue_wait_reply),
 )
 """Read the record of a job once it has finished.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
-Rules: Q-72.
+Rules: Q-72, Q-78.
 """
 
 QUEUE_PROGRESS: Final[Operation[QueueProgressRequest, QueueProgressReply]] = Operation(
@@ -2806,4 +2842,9 @@ QUEUE_FEED: Final[Feed[QueueSubscribeRequest, QueueSubscribeReply, QueueUnsubscr
 QUEUE_NOTIFY: Final[Message[QueueNotify]] = Message(type=209, write=write_queue_notify, read=read_queue_notify)
 """A message has become ready.
 Rules: Q-19.
+"""
+
+QUEUE_RECALL: Final[Message[QueueRecall]] = Message(type=224, write=write_queue_recall, read=read_queue_recall)
+"""Jobs that the session has reserved were cancelled or purged.
+Rules: Q-79.
 """

@@ -210,8 +210,9 @@ class BlockingQueueMethods(Domain):
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
         message_id: The ID that sending returned.
-        force: Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+        force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
+        job's record says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
         """
         return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force))
 
@@ -293,16 +294,22 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.get(route=route, message_id=message_id))
 
-    def wait(self, route: str, message_id: int, wait: Seconds | timedelta) -> QueueJobRecord:
+    def wait(self, route: str, message_id: int, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
-        returns the record in its present state. Use keep_finished, or a job that finishes before the call is
-        unknown. It needs await access, which write access includes. Its time limit grows by wait, and cancelling it
-        ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+        returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
+        has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
+        since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
+        limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
+        broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
         storage.corrupt.
         route: The queue.
         message_id: The ID that sending returned.
         wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
         (queue_job_wait_ms_max).
+        known_for: For how long the caller has known the ID. A broker with memory storage that has started since then
+        reports the job as unknown, because it issues the same IDs again. The SDK adds the time for which it has
+        waited. It is a whole number of milliseconds and is never rounded. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability job_endings.
         """
-        return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait))
+        return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait, known_for=known_for))

@@ -497,7 +497,7 @@ class QueueJobRecord:
     result: bytes
     """The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max)."""
     result_dropped: bool
-    """Whether its result was not stored because storage was full."""
+    """Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."""
     sent_at: Instant | None = None
     """When the broker accepted it. It is truncated to milliseconds. The default is unset."""
     ready_at: Instant | None = None
@@ -799,8 +799,9 @@ class QueueMethods:
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
         message_id: The ID that sending returned.
-        force: Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false.
-        Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+        force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
+        job's record says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
         """
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
@@ -929,23 +930,30 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_GET, _request)
         return _queue_job_record_decode(_reply.record)
 
-    async def wait(self, route: str, message_id: int, wait: Seconds | timedelta) -> QueueJobRecord:
+    async def wait(self, route: str, message_id: int, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
-        returns the record in its present state. Use keep_finished, or a job that finishes before the call is
-        unknown. It needs await access, which write access includes. Its time limit grows by wait, and cancelling it
-        ends the wait in the broker. It fails with conn.unsupported if the broker lacks the capability job_control.
+        returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
+        has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
+        since the broker's start, or has keep_finished. It needs await access, which write access includes. Its time
+        limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
+        broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
         storage.corrupt.
         route: The queue.
         message_id: The ID that sending returned.
         wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
         (queue_job_wait_ms_max).
+        known_for: For how long the caller has known the ID. A broker with memory storage that has started since then
+        reports the job as unknown, because it issues the same IDs again. The SDK adds the time for which it has
+        waited. It is a whole number of milliseconds and is never rounded. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability job_endings.
         """
         with _naming(QUEUE_WAIT, route):
             _request = WireQueueWaitRequest(
                 route=route,
                 message_id=message_id,
                 wait=_encode_duration("wait", wait, 1),
+                known_for=_encode_duration("known_for", (0 if known_for is None else known_for), 1) or None,
             )
         _reply = await self._engine.ask(QUEUE_WAIT, _request, wait=_request.wait / 1000)
         return _queue_job_record_decode(_reply.record)

@@ -56,6 +56,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     221: "request",
     222: "request",
     223: "request",
+    224: "push",
     240: "control",
     241: "control",
     242: "control",

@@ -63,8 +63,8 @@ class Operation(OneWay[Request], Generic[Request, Reply]):
     """A request with the reply to a success."""
 
     reply: Codec[Reply]
-    shortened: Callable[[Request, float], Request] | None = None
-    """Of a long poll: returns the request with a wait of so many seconds, for a resend."""
+    shortened: Callable[[Request, float, float], Request] | None = None
+    """Of a long poll: returns the request for a resend, from the seconds that are left and those that it has waited."""
 
 
 def needing(op: Operation[Request, Reply], capability: int) -> Operation[Request, Reply]:

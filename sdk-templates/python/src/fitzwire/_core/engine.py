@@ -414,19 +414,31 @@ class Engine:
         """Carries out an operation in whatever session there is. wait is for how long the broker may park it.
 
         One that changes nothing is tried again when it fails for a reason that passes (errors.md section 2). A long
-        poll then asks for only the rest of its wait.
+        poll then asks for only the rest of its wait, and outlasts any number of sessions until that is over (Q-72).
         """
-        attempt = 1
-        wait_ends = self.clock.now() + wait if wait > 0 else 0
+        attempt, resent = 1, False
+        shortened = op.shortened if wait > 0 else None
+        began = self.clock.now() if shortened else 0
         while True:
             try:
-                session = self.usable or await self.ready(len(encode(op, request)))
-                if attempt > 1 and wait > 0 and op.shortened is not None:
-                    request = op.shortened(request, wait_ends - self.clock.now())
-                return await session.exchange(op, request, wait + self.request_timeout, parks=wait > 0)
+                session, sent, parks_for = self.usable, request, wait
+                if session is None:
+                    left = max(began + wait - self.clock.now(), 0) if shortened else 0
+                    session, resent = await self.ready(len(encode(op, request)), left), True
+                if shortened and resent:
+                    waited = self.clock.now() - began
+                    parks_for = max(wait - waited, 0)
+                    sent = shortened(request, parks_for, waited)
+                    if op.needs(sent) & ~int(session.capabilities):  # an older broker
+                        sent = shortened(request, parks_for, 0)
+                return await session.exchange(op, sent, parks_for + self.request_timeout, parks=wait > 0)
             except FitzError as error:
+                resent = True
                 if is_unsent(error):
                     continue
+                if shortened and error.code in ("conn.lost", "conn.goaway") and not self.clock.reached(began + wait):
+                    attempt = 1
+                    continue  # the next session follows the backoff of reconnecting
                 passing = error.retry in ("backoff", "reconnect") and error.code != "conn.unsupported"
                 if not passing or not op.read_only or attempt >= RETRY_ATTEMPTS:
                     raise

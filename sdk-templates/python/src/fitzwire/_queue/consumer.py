@@ -18,7 +18,7 @@ from .._core.engine import Engine
 from .._core.method import SECOND_MS
 from .._core.options import check_number
 from .._core.service import Service
-from .._core.session import Session
+from .._core.session import Session, decode
 from .._gen.bounds import (
     QUEUE_BATCH_MAX,
     QUEUE_RESERVATIONS_PER_SESSION_MAX,
@@ -27,7 +27,7 @@ from .._gen.bounds import (
     SDK_QUEUE_UNSETTLED_MAX,
 )
 from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
-from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueTakeRequest
+from .._gen.queue import QUEUE_RECALL, QUEUE_SETTLE, QUEUE_TAKE, QueueTakeRequest
 from .job import Job
 from .message import QueueMessage, Reserved
 from .outcomes import Outcome, Outcomes
@@ -40,9 +40,9 @@ QueueHandler: TypeAlias = Callable[[QueueMessage], Awaitable[object]]
 logged and the message is retried with backoff. It can choose another outcome with `retry`, `reject` or `snooze`.
 
 The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
-when the connection is lost in its first second, and at the next renewal after its job was cancelled with `force`. It
-must then end: it occupies a slot until it does. If it catches the cancellation and returns, the message is
-redelivered, unless it has called `complete` or `commit`. Its return value is not stored: use `set_result`.
+when the connection is lost in its first second, and when its job is cancelled with `force` or purged. It must then end:
+it occupies a slot until it does. If it catches the cancellation and returns, the message is redelivered, unless it has
+called `complete` or `commit`. Its return value is not stored: use `set_result`.
 """
 
 
@@ -96,6 +96,7 @@ class Consumer:
         self._running: dict[Job, None] = {}  # oldest first
         self._buffer: deque[tuple[Seconds, Reserved]] = deque()  # prefetched messages, with their time of arrival
         self._asked = 0  # by the TAKE in flight
+        self._recalled: set[int] = set()  # ids of cancelled jobs that the TAKE in flight may still deliver
         self._wake = asyncio.Event()
         self._takers: set[asyncio.Task[None]] = set()  # the current one, and cancelled ones until they have ended
         self.stopped: asyncio.Future[None] = self.loop.create_future()
@@ -145,9 +146,28 @@ class Consumer:
             self._wake.clear()
             await self._wake.wait()
         self._asked = room
+        self._recalled.clear()
         messages = await take(session, self.terms.request(room, QUEUE_WAIT_SECS_MAX, self.reservation))
         self._asked = 0
+        if self._recalled:
+            return [message for message in messages if not self._release_recalled(message, self._recalled)]
         return messages
+
+    def recall(self, ids: set[int]) -> None:
+        """Cancels the handlers of cancelled jobs, and releases those that have not started (Q-79)."""
+        if self._asked:  # the push may have overtaken the reply
+            self._recalled |= ids
+        for job in self._running:
+            job.recall(ids)
+        self._buffer = deque(entry for entry in self._buffer if not self._release_recalled(entry[1], ids))
+        self._wake.set()
+
+    def _release_recalled(self, message: Reserved, ids: set[int]) -> bool:
+        """Releases a message if its job was cancelled, which frees its group. Returns whether it was."""
+        recalled = message.delivery.message_id in ids
+        if recalled:
+            self.outcomes.add(Outcome(message, message.unstarted_release()))
+        return recalled
 
     @property
     def _stocked(self) -> bool:
@@ -352,6 +372,8 @@ class Consumer:
 class Consumers(Service):
     """The consumers of one client."""
 
+    receives = (QUEUE_RECALL.type,)
+
     def __init__(self, engine: Engine) -> None:
         super().__init__(engine)
         self.running: set[Consumer] = set()
@@ -362,6 +384,11 @@ class Consumers(Service):
     def opened(self, session: Session, restarted: bool) -> None:
         for consumer in list(self.running):
             consumer.resume()
+
+    def received(self, session: Session, type: int, value: bytes) -> None:
+        ids = set(decode(QUEUE_RECALL, value, "a recall of jobs").message_ids)
+        for consumer in self.running:
+            consumer.recall(ids)
 
     def ended(self, session: Session, reason: FitzError) -> None:
         if session is self.engine.latest:

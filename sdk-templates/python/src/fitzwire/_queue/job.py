@@ -136,6 +136,12 @@ class Job:
             self.renewal.stop()
             self.cancel()
 
+    def recall(self, ids: set[int]) -> None:
+        """Cancels the handler if its job is among the cancelled ones."""
+        if self._message.delivery.message_id in ids and self.renewal.active:
+            self.renewal.stop()
+            self.cancel()
+
     def renew(self) -> None:
         """Renews the reservation ahead of time."""
         self._check_stall()

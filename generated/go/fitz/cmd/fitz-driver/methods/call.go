@@ -310,6 +310,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argMessageID := scan[uint64](p, v["message_id"])
 		argWait := scan[time.Duration](p, v["wait"]) * time.Millisecond
 		o := &fitz.QueueWaitOptions{}
+		if x, ok := v["known_for"]; ok {
+			o.KnownFor = scan[time.Duration](p, x) * time.Millisecond
+		}
 		if p.err != nil {
 			return nil, p.err
 		}

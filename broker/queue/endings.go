@@ -1,0 +1,81 @@
+package queue
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/history"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// This file tells others of a job's end: a late WAIT, the holder of a cancelled job, and the record
+// of a cancelled job whose handler has completed all the same.
+
+// noteEnding remembers how a job that is being removed has ended. A dead letter that is
+// dropped had ended before.
+func noteEnding(f *family, j *backlog.Job, e *ending, stored bool) {
+	if e.forget && j.State() == backlog.Dead {
+		return
+	}
+	x := j.Extras()
+	f.endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
+		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
+		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
+	}, x.Group, x.Unique, e.result)
+}
+
+// recentEnding returns the record of a job that has just ended, or nil. Its write may not be durable.
+func recentEnding(f *family, path string, id uint64) *rows.Record {
+	if e := f.endings.Find(path, id); e != nil {
+		return f.endings.Record(id, e)
+	}
+	return nil
+}
+
+// recalls are the ids of cancelled jobs, by their holders.
+type recalls map[uint64][]uint64
+
+// add notes a job for the holder of its last reservation.
+func (r recalls) add(j *backlog.Job) { r[j.Holder()] = append(r[j.Holder()], j.ID) }
+
+// push tells the holders. One that is gone, has not asked or has no room learns of it from its
+// next KEEP.
+func (r recalls) push(f *family) {
+	for holder, ids := range r {
+		if w := f.workers.Workers()[holder]; w != nil && w.Session.Wants(wire.CapJobEndings) {
+			w.Session.Relay(wire.TypeQueueRecall, domain.Encode(&wire.QueueRecall{MessageIds: ids}))
+		}
+	}
+}
+
+// completeLate notes a handler's success for a job that has left its queue, in case the job was
+// cancelled. It copies the result, and reports whether a record may change.
+func completeLate(f *family, c history.LateCompletion) (amends bool) {
+	amends = f.records.Count(c.Path) > 0
+	if e := f.endings.Find(c.Path, c.ID); e != nil {
+		if e.SentMs != c.SentMs || e.State != wire.QueueJobStateCancelled {
+			return f.sweeper.Amending(c.ID) // by the request that this one repeats
+		}
+		f.endings.Amend(e, &c)
+		amends = e.Stored
+	}
+	c.OldFormat = f.domain.Format != nil && f.domain.Format() < store.FirstFormatWithJobEndings
+	if !amends || c.Rejected && c.OldFormat {
+		return false
+	}
+	c.Path, c.Result = strings.Clone(c.Path), bytes.Clone(c.Result)
+	f.sweeper.Amend(c)
+	return true
+}
+
+// completeLateByToken is completeLate for a COMPLETE, which names a reservation instead of the time
+// of sending.
+func completeLateByToken(f *family, path string, id, token uint64) {
+	if e := f.endings.Find(path, id); e != nil && e.Token == token && token != 0 {
+		completeLate(f, history.LateCompletion{Path: path, ID: id, SentMs: e.SentMs})
+	}
+}

@@ -1,0 +1,61 @@
+package fitz
+
+import (
+	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// errRecalled is why the handler of a cancelled job is cancelled. It has the code that its next KEEP would get.
+var errRecalled error = refused(wire.TypeQueueKeep, wire.Refusal{
+	Code: wire.CodeQueueMessageNotFound, HasCode: true, Message: "the job was cancelled",
+})
+
+// recall handles the push that names cancelled jobs.
+func (set *consumerSet) recall(_ *session, value []byte) error {
+	var m wire.QueueRecall
+	if err := m.DecodeValue(value); err != nil {
+		return violation("a recall of jobs", err)
+	}
+	for _, k := range set.all() {
+		k.recall(m.MessageIds)
+	}
+	return nil
+}
+
+// recall cancels the handlers of cancelled jobs, and releases those that have not started.
+func (k *QueueConsumer) recall(ids []uint64) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.recalled == nil {
+		k.recalled = map[uint64]bool{}
+	}
+	for _, id := range ids {
+		k.recalled[id] = true
+	}
+	for j := range k.running {
+		if k.recalled[j.id] && !j.decided {
+			j.lose(errRecalled)
+		}
+	}
+	k.releaseRecalled()
+	notify(k.wake)
+}
+
+// releaseRecalled releases the cancelled jobs in the buffer, which frees their groups. It then forgets all, unless a
+// TAKE is in flight, whose reply the push may have overtaken. The lock is held.
+func (k *QueueConsumer) releaseRecalled() {
+	if k.recalled == nil {
+		return
+	}
+	k.buffer = slices.DeleteFunc(k.buffer, func(j *job) bool {
+		recalled := k.recalled[j.id]
+		if recalled {
+			k.settle(j.delivery, j.unstartedRelease())
+		}
+		return recalled
+	})
+	if !k.taking {
+		k.recalled = nil
+	}
+}
