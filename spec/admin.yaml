@@ -4,6 +4,7 @@
 # that is not optional is in every answer.
 # A path's least role is viewer. If it is guarded or changes something, it is operator with a required parameter family, and otherwise
 # admin. The key role overrides that. A token for one family gets only the paths that have that parameter or are scoped.
+# Every path says with the key audit what the audit log records of it (A-78).
 title: Fitz admin interface
 doc: >-
   Health, metrics, status and listings of one broker process. Paths that change data or show its content always require
@@ -13,12 +14,14 @@ doc: >-
 paths:
   healthz:
     path: /healthz
+    audit: none
     open: true
     doc: 200 while the process runs, also while it drains.
     answers:
       - {status: 200, type: text, example: "ok\n", doc: The process runs.}
   readyz:
     path: /readyz
+    audit: none
     open: true
     doc: 200 while the broker accepts new sessions, 503 during startup and once shutdown has begun. A cluster node must also vote, keep up, and have a working disk and a leader that serves.
     answers:
@@ -26,12 +29,14 @@ paths:
       - {status: 503, type: text, example: "draining\n", doc: "The broker is starting or draining, or a cluster node is not ready. The body says why."}
   livez:
     path: /livez
+    audit: none
     open: true
     doc: The same as /healthz, under the name that Kubernetes uses.
     answers:
       - {status: 200, type: text, example: "ok\n", doc: The process runs.}
   startupz:
     path: /startupz
+    audit: none
     open: true
     doc: 503 until the broker has been ready once, then 200, also while it drains.
     answers:
@@ -39,6 +44,7 @@ paths:
       - {status: 503, type: text, example: "starting\n", doc: "The broker waits for a listen address or a key set, or opens the store."}
   metrics:
     path: /metrics
+    audit: none
     role: metrics
     scoped: true
     doc: Metrics in the Prometheus text format.
@@ -46,6 +52,7 @@ paths:
       - {status: 200, type: text, example: "# HELP fitz_lease_held Leases held.\n# TYPE fitz_lease_held gauge\nfitz_lease_held 3\n", doc: A snapshot of all metrics.}
   status:
     path: /v1/status
+    audit: none
     doc: "The broker's identity, state and use of its limits, as JSON."
     answers:
       - status: 200
@@ -82,6 +89,7 @@ paths:
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
   leases:
     path: /v1/leases
+    audit: none
     doc: "A snapshot of a family's held leases that match a selector, as JSON. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -99,6 +107,7 @@ paths:
       - {status: 503, type: failure, doc: The inventory is unavailable. It is never reported as empty., example: {error: {code: inventory.unavailable, message: inventory unavailable}}}
   notice_subscriptions:
     path: /v1/notice/subscriptions
+    audit: none
     doc: "Notice subscriptions in a family, as JSON. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -115,6 +124,7 @@ paths:
       - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   rpc_workers:
     path: /v1/rpc/workers
+    audit: none
     doc: "RPC worker registrations in a family, as JSON. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -131,6 +141,7 @@ paths:
       - {status: 400, type: failure, doc: "The family or limit is not a positive number, or the pattern is invalid.", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   rpc_routes:
     path: /v1/rpc/routes
+    audit: none
     doc: "The patterns that workers serve in a family, with their load, and the routes on which calls wait without any worker."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -145,6 +156,7 @@ paths:
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   connectors:
     path: /v1/connectors
+    audit: none
     doc: "The connectors of a family, as fitz-connect reports them in KV. The broker does not verify these reports."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -162,6 +174,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   sessions:
     path: /v1/sessions
+    audit: none
     doc: "Client sessions, with their SDK, identity and address, and counts of what they hold."
     parameters:
       - {name: family, type: u32, example: "1", doc: "Lists only this family (tenant). By default all are listed."}
@@ -190,6 +203,7 @@ paths:
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   session_holdings:
     path: /v1/sessions/holdings
+    audit: none
     scoped: true
     doc: "One session, and the first admin_page_items_max of the things that it holds or waits for."
     parameters:
@@ -219,6 +233,7 @@ paths:
       - {status: 404, type: failure, doc: The session has ended or never existed., example: {error: {code: session.unknown, message: no session has this ID}}}
   overview:
     path: /v1/overview
+    audit: none
     doc: "What needs an operator's attention, and the limits that are closest to full."
     answers:
       - status: 200
@@ -232,6 +247,7 @@ paths:
             - {family: 1, name: queue_bytes_max, used: 52000000, limit: 1073741824}
   history:
     path: /v1/history
+    audit: none
     doc: "Request counts and latencies of the last admin_history_samples_max intervals of 2 seconds. They are kept in memory."
     parameters:
       - {name: after, type: string, example: "1", doc: "Lists only the samples with a higher number."}
@@ -250,6 +266,7 @@ paths:
       - {status: 400, type: failure, doc: The parameter is not a number., example: {error: {code: after.invalid, message: "after must be a number"}}}
   kv_keys:
     path: /v1/kv/keys
+    audit: read
     guarded: true
     doc: "The keys of a keyspace with their values, versions and expiry."
     parameters:
@@ -269,6 +286,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_messages:
     path: /v1/queues/messages
+    audit: read
     guarded: true
     doc: "The messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it."
     parameters:
@@ -287,6 +305,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_groups:
     path: /v1/queues/groups
+    audit: read
     guarded: true
     doc: "The groups of a queue that have a blocked message, each with its first message."
     parameters:
@@ -302,6 +321,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_job:
     path: /v1/queues/job
+    audit: read
     guarded: true
     doc: "The state, progress and result of one job."
     parameters:
@@ -317,6 +337,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_finished:
     path: /v1/queues/finished
+    audit: read
     guarded: true
     doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished."
     parameters:
@@ -334,6 +355,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_configure:
     path: /v1/queues/configure
+    audit: policy_change
     guarded: true
     changes: true
     doc: "Changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist."
@@ -357,6 +379,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, the family has no room for another queue, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_cancel:
     path: /v1/queues/cancel
+    audit: deletion
     guarded: true
     changes: true
     doc: "Removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted."
@@ -370,6 +393,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_records:
     path: /v1/streams/records
+    audit: read
     guarded: true
     doc: "The records of a stream that are synced to disk."
     parameters:
@@ -387,6 +411,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   backup:
     path: /v1/backup
+    audit: read
     guarded: true
     doc: One consistent copy of all durable data, for fitzd restore.
     answers:
@@ -394,6 +419,8 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_freeze:
     path: /v1/family/freeze
+    audit: policy_change
+    tenant: number
     guarded: true
     changes: true
     doc: "Sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen."
@@ -406,6 +433,8 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_thaw:
     path: /v1/family/thaw
+    audit: policy_change
+    tenant: number
     guarded: true
     changes: true
     doc: "Loads a frozen family and admits its clients again."
@@ -419,6 +448,8 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the family's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_export:
     path: /v1/family/export
+    audit: read
+    tenant: number
     guarded: true
     doc: "One consistent copy of a family's durable data, in the format of a backup."
     parameters:
@@ -430,6 +461,8 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_import:
     path: /v1/family/import
+    audit: change
+    tenant: number
     guarded: true
     changes: true
     doc: "Fills an empty family, whole or not at all. A frozen family stays frozen, and any other is frozen meanwhile."
@@ -447,6 +480,8 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or has too little space.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   family_drop:
     path: /v1/family/drop
+    audit: deletion
+    tenant: number
     guarded: true
     changes: true
     doc: "Removes all data of a frozen family but its revocations. It stays frozen."
@@ -459,6 +494,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes
+    audit: none
     doc: "A family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -474,6 +510,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
+    audit: none
     doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -489,6 +526,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
+    audit: read
     guarded: true
     doc: "Dead letters with their bodies. One listing runs at a time; others wait for it."
     parameters:
@@ -505,6 +543,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
+    audit: change
     guarded: true
     changes: true
     doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken."
@@ -518,6 +557,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_drop:
     path: /v1/queues/dead/drop
+    audit: deletion
     guarded: true
     changes: true
     doc: "Removes dead letters."
@@ -531,6 +571,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_purge:
     path: /v1/queues/purge
+    audit: deletion
     guarded: true
     changes: true
     doc: "Removes every message of a queue, reserved ones too, and the records of its finished jobs."
@@ -543,6 +584,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   streams:
     path: /v1/streams
+    audit: none
     doc: "Streams of a family with their offsets. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -558,6 +600,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_retention:
     path: /v1/streams/retention
+    audit: none
     doc: "The retention that clients have set for streams of a family, also for those without records. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -573,6 +616,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_drop:
     path: /v1/streams/drop
+    audit: deletion
     guarded: true
     changes: true
     doc: "Removes records from the front of streams."
@@ -587,6 +631,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   stream_consumers:
     path: /v1/streams/consumers
+    audit: none
     doc: "A family's stream consumers with their state and lag. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -605,6 +650,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   schedules:
     path: /v1/schedules
+    audit: none
     doc: "A family's schedules with their next and last run times. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
@@ -620,6 +666,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   revocations:
     path: /v1/revocations
+    audit: read
     guarded: true
     doc: "The revoked subjects and token ids of a family."
     parameters:
@@ -633,6 +680,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   revocation_add:
     path: /v1/revocations/add
+    audit: policy_change
     guarded: true
     changes: true
     doc: "Revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one."
@@ -651,6 +699,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   revocation_remove:
     path: /v1/revocations/remove
+    audit: policy_change
     role: admin
     guarded: true
     changes: true
@@ -666,6 +715,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   cluster:
     path: /v1/cluster
+    audit: none
     doc: "The cluster as this node sees it. The node answers itself, also without a leader."
     answers:
       - status: 200
@@ -690,6 +740,7 @@ paths:
       - {status: 404, type: failure, doc: The broker is not a node of a cluster., example: {error: {code: cluster.none, message: this broker is not a node of a cluster}}}
   cluster_checksum:
     path: /v1/cluster/checksum
+    audit: none
     doc: "A checksum of this node's data, which it reads in full. Nodes at the same applied index have the same checksum."
     answers:
       - {status: 200, type: cluster_checksum, doc: The checksum., example: {applied: 1200, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08}}
@@ -697,6 +748,7 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   cluster_handover:
     path: /v1/cluster/handover
+    audit: change
     guarded: true
     changes: true
     doc: "Makes the leader drain its clients and hand the lead to another node."
@@ -710,30 +762,35 @@ paths:
       - {status: 503, type: failure, doc: "The cluster has no leader, or (cluster.listener_mismatch) the leader rejects this listener. Every path that a node forwards to the leader can answer this.", example: {error: {code: cluster.no_leader, message: the cluster has no leader}}}
   page:
     path: /
+    audit: none
     open: true
     doc: The live page. Its files hold no data of the broker.
     answers:
       - {status: 200, type: html, example: "<!doctype html>\n", doc: The document.}
   page_script:
     path: /page.js
+    audit: none
     open: true
     doc: Script of the live page, with the TypeScript SDK.
     answers:
       - {status: 200, type: javascript, example: "// Code generated", doc: The script.}
   page_style:
     path: /page.css
+    audit: none
     open: true
     doc: Style sheet of the live page.
     answers:
       - {status: 200, type: css, example: ":root {", doc: The style sheet.}
   page_icon:
     path: /icon.svg
+    audit: none
     open: true
     doc: Icon of the live page.
     answers:
       - {status: 200, type: svg, example: "<svg", doc: The icon.}
   page_access:
     path: /v1/page
+    audit: none
     role: metrics
     scoped: true
     doc: The connection settings of the live page.
@@ -741,6 +798,7 @@ paths:
       - {status: 200, type: page_access, doc: It depends only on the settings and on the admin token of the request., example: {auth: anonymous, anonymous_family: 1, admin_token: none}}
   page_session:
     path: /ws
+    audit: read
     scoped: true
     doc: >-
       The live page's WebSocket: a read-only session that authenticates like the WebSocket listeners. A foreign Origin

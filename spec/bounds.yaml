@@ -329,6 +329,10 @@ bounds:
     {default: 50, unit: "audit lines in a second", scope: "kind of event, identity and address", chosen_by: peer, reaction: clamp,
      beyond: "further events are counted in one line that names the source; an admin's reads and changes have no limit",
      because: "one client must not fill the log, or push the events of others out of it"}
+  audit_source_routes_max:
+    {default: 1024, unit: "routes in a second", scope: "definitions or policy changes of one operation, identity and address", chosen_by: peer, reaction: clamp,
+     beyond: "further events are counted in one line that names the source",
+     because: "a program that defines its schedules at once must not lose their names, and each route takes memory"}
   audit_sources_max:
     {default: 1024, unit: "identities and addresses in a second", scope: "kind of event and family", chosen_by: peer, reaction: clamp,
      beyond: "the events of further sources are counted in one line",

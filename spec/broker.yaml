@@ -43,7 +43,7 @@ settings:
   admin_token:        {type: secret, env: FITZ_ADMIN_TOKEN, doc: Bearer token of the admin interface.}
   admin_token_file:   {type: path, flag: admin-token-file, env: FITZ_ADMIN_TOKEN_FILE, doc: "File that holds the bearer token of the admin interface; it is read again when it changes."}
   admin_tokens_file:  {type: path, flag: admin-tokens-file, env: FITZ_ADMIN_TOKENS_FILE, doc: "File of named admin tokens, with a line NAME ROLE FAMILY TOKEN for each. ROLE is metrics, viewer, operator or admin, and FAMILY a number or all. It is read again when it changes."}
-  audit:              {type: bool, default: false, flag: audit, env: FITZ_AUDIT, doc: "Log sign-ins, rejections, denials, deletions, policy changes, and admin reads of content and changes, with identity and address, at any log level."}
+  audit:              {type: bool, default: false, flag: audit, env: FITZ_AUDIT, doc: "Log sign-ins, rejections, denials, deletions, definitions, policy changes, and admin reads of content and changes, with identity and address, at any log level."}
   admin_open_reads:   {type: bool, default: false, flag: admin-open-reads, env: FITZ_ADMIN_OPEN_READS, doc: "On loopback admin listeners, require the admin token only for stored content, backups and changes."}
   queue_metrics:      {type: list, flag: queue-metrics, env: FITZ_QUEUE_METRICS, doc: "Selectors of the queues that get metrics of their own, such as queue://acme/**, up to queue_metrics_series_max series."}
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}

@@ -96,7 +96,7 @@ clauses:
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
   A-33: {proof: [{test: broker/auth TestClauseA33}]}
-  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}, {test: broker/internal/e2e TestEveryOperationAgainstEveryGrant}, {scenario: auth/A-34-NARROW}, {scenario: auth/A-34-AWAIT}]}
+  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}, {test: broker/internal/e2e TestEveryOperationAgainstEveryGrant}, {scenario: auth/A-34-NARROW}, {scenario: auth/A-34-AWAIT}, {test: broker/internal/e2e TestTokenCheckAgreesWithTheBroker}]}
   A-35: {proof: [{test: broker/auth TestClauseA35}, {test: broker/auth TestScopePrefixes}]}
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
@@ -125,7 +125,8 @@ clauses:
   A-73: {proof: [{test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}, {test: broker/internal/e2e TestAnonymousConsoleSessionIsOnlyForItsFamily}]}
   A-75: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}]}
   A-76: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}, {test: broker/audit TestValuesCannotForgeOrSwellALine}]}
-  A-77: {proof: [{test: broker/audit TestFloodIsSummedUpAndHidesNobodyElse}, {test: broker/audit TestSourcesBeyondTheLimitAreCountedForTheirFamily}]}
+  A-77: {proof: [{test: broker/audit TestFloodIsSummedUpAndHidesNobodyElse}, {test: broker/audit TestSourcesBeyondTheLimitAreCountedForTheirFamily}, {test: broker/audit TestRoutineRequestsGetOneLineASecondForEachRoute}, {test: broker/audit TestRepeatedDefinitionsHideNoOtherRoute}]}
+  A-78: {proof: [{test: broker/internal/e2e TestAuditNamesWhatRemovesDataOrOutlivesItsMaker}, {test: broker/internal/e2e TestAuditOfEveryAdminPathNamesItsTenant}, {test: codegen TestEveryOperationAndAdminPathDeclaresItsAudit}]}
   # cluster.md
   CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}

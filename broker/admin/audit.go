@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -10,9 +11,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// locating are the parameters that say what a request reads. Its others, such as a key or a prefix,
-// may be content.
-var locating = []string{"family", "route", "selector", "pattern", "id", "state"}
+// locating are the parameters that say what a request reads, besides its family. Its others, such as a
+// key or a prefix, may be content.
+var locating = []string{"route", "selector", "pattern", "id", "state"}
 
 // record logs an event about a request. It shows only paths and parameters of the
 // specification, because anything else may be a misplaced secret.
@@ -21,10 +22,12 @@ func (o Options) record(event audit.Event, r *http.Request, holder Holder, reaso
 		return
 	}
 	who, name, shown := audit.Actor{Family: holder.Family, Admin: holder.Name, Remote: r.RemoteAddr}, "", url.Values{}
-	if path, known := settings.AdminPaths[r.URL.Path]; known {
+	path, known := settings.AdminPaths[r.URL.Path]
+	tenant := cmp.Or(path.Tenant, "family")
+	if known {
 		name = r.URL.Path
 		for parameter, values := range r.URL.Query() {
-			if slices.Contains(path.Parameters, parameter) && (path.Changes || slices.Contains(locating, parameter)) {
+			if slices.Contains(path.Parameters, parameter) && (path.Changes || parameter == tenant || slices.Contains(locating, parameter)) {
 				shown[parameter] = values
 			}
 		}
@@ -33,19 +36,23 @@ func (o Options) record(event audit.Event, r *http.Request, holder Holder, reaso
 	// of the line.
 	route := shown.Get("route")
 	shown.Del("route")
-	if family, err := strconv.ParseUint(shown.Get("family"), 10, 32); err == nil && reason == "" {
+	if family, err := strconv.ParseUint(shown.Get(tenant), 10, 32); err == nil && reason == "" {
 		who.Family = uint32(family)
-		shown.Del("family")
+		shown.Del(tenant)
 	}
-	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(), "reason",
-		reason)
+	effect := ""
+	if event == audit.AdminChange {
+		effect = path.Audit
+	}
+	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(),
+		"effect", effect, "reason", reason)
 }
 
 // recordUse logs a request that is about to be served, if it reads content or changes something.
 func (o Options) recordUse(r *http.Request, path settings.AdminPath, holder Holder) {
 	if path.Changes {
 		o.record(audit.AdminChange, r, holder, "")
-	} else if path.Guarded || r.URL.Path == settings.AdminPathPageSession {
+	} else if path.Audit != "" {
 		o.record(audit.AdminRead, r, holder, "")
 	}
 }

@@ -1,4 +1,4 @@
-// Package audit logs who has done what.
+// Package audit logs who has done what.
 //
 // Events go to the broker's log at any log level. What clients and strangers cause is limited for
 // each source and second, and the rest is counted in summaries. Each family and kind of event has a
@@ -7,15 +7,16 @@ package audit
 
 import (
 	"context"
+	"hash/maphash"
 	"log/slog"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Event is the kind of an event. docs/reference/logs.md describes them.
@@ -28,6 +29,7 @@ const (
 	Withdrawal    Event = "withdrawal"
 	Denial        Event = "denial"
 	Deletion      Event = "deletion"
+	Definition    Event = "definition"
 	PolicyChange  Event = "policy_change"
 	AdminRejected Event = "admin_rejection"
 	AdminDenied   Event = "admin_denial"
@@ -60,6 +62,7 @@ func (a Actor) source() Actor {
 type Log struct {
 	handler slog.Handler
 	clock   clock.Clock
+	seed    maphash.Seed
 
 	mu      sync.Mutex
 	windows map[kind]*window
@@ -69,19 +72,58 @@ type Log struct {
 type kind struct {
 	event  Event
 	family uint32
-	// operation is that of a deletion, so that routine cancellations cannot hide a purge.
+	// operation is that of a request, so that routine cancellations cannot hide a purge.
 	operation string
 }
 
 // window counts the events of one kind in the current second.
 type window struct {
-	sources map[Actor]int
+	sources map[Actor]*tally
 	others  int // from sources beyond audit_sources_max
+}
+
+// tally is what one source has caused in a window.
+type tally struct {
+	lines, omitted int
+	routes         map[uint64]bool // hashes of those that have a line, if the quota looks at routes
+}
+
+// quota decides which events of a source get a line.
+type quota uint8
+
+const (
+	firstEvents  quota = iota // the first audit_source_events_max
+	everyRoute                // those, and the first of each further route, so that repeats cannot hide what lasts
+	oncePerRoute              // only the first of each route, so that routine traffic does not fill the log
+)
+
+// take counts an event, and reports whether it gets a line.
+func (t *tally) take(q quota, route uint64) bool {
+	admitted := t.lines < bounds.AuditSourceEventsMax
+	switch q {
+	case firstEvents:
+	case everyRoute:
+		admitted = admitted || !t.routes[route] && len(t.routes) < bounds.AuditSourceRoutesMax
+	case oncePerRoute:
+		admitted = admitted && !t.routes[route]
+	}
+	if !admitted {
+		t.omitted++
+		return false
+	}
+	t.lines++
+	if q != firstEvents {
+		if t.routes == nil {
+			t.routes = map[uint64]bool{}
+		}
+		t.routes[route] = true
+	}
+	return true
 }
 
 // New returns a Log that writes to the handler of log. Flush must follow its last event.
 func New(log *slog.Logger, c clock.Clock) *Log {
-	return &Log{handler: log.Handler(), clock: c, windows: map[kind]*window{}}
+	return &Log{handler: log.Handler(), clock: c, seed: maphash.MakeSeed(), windows: map[kind]*window{}}
 }
 
 // Record logs an event, or counts it if its source has reached audit_source_events_max. details are
@@ -90,19 +132,29 @@ func (l *Log) Record(event Event, who Actor, details ...string) {
 	// An operator's actions are few and always matter, and whoever floods with them holds an admin
 	// token.
 	unlimited := who.Admin != "" && (event == AdminRead || event == AdminChange)
-	k := kind{event: event, family: who.Family}
-	for pair := range slices.Chunk(details, 2) {
-		if event == Deletion && pair[0] == "operation" {
-			k.operation = pair[1]
-		}
-	}
-	if l != nil && (unlimited || l.admit(k, who)) {
+	if l != nil && (unlimited || l.admit(kind{event: event, family: who.Family}, who, firstEvents, 0)) {
 		l.write(l.line("audit", event, who, details))
 	}
 }
 
+// RecordRequest is Record for a client's request on a route. Each operation has limits of its own.
+func (l *Log) RecordRequest(request wire.Audit, who Actor, route string, details ...string) {
+	if l == nil {
+		return
+	}
+	k, q := kind{Event(request.Event), who.Family, request.Operation}, everyRoute
+	if request.Routine {
+		q = oncePerRoute
+	} else if k.event == Deletion {
+		q = firstEvents
+	}
+	if l.admit(k, who, q, maphash.String(l.seed, route)) {
+		l.write(l.line("audit", k.event, who, append([]string{"operation", k.operation, "route", route}, details...)))
+	}
+}
+
 // admit counts an event, and reports whether it gets a line of its own.
-func (l *Log) admit(k kind, who Actor) bool {
+func (l *Log) admit(k kind, who Actor, q quota, route uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.timer == nil {
@@ -110,15 +162,19 @@ func (l *Log) admit(k kind, who Actor) bool {
 	}
 	source, w := who.source(), l.windows[k]
 	if w == nil {
-		w = &window{sources: map[Actor]int{}}
+		w = &window{sources: map[Actor]*tally{}}
 		l.windows[k] = w
 	}
-	if w.sources[source] == 0 && len(w.sources) >= bounds.AuditSourcesMax {
-		w.others++
-		return false
+	t := w.sources[source]
+	if t == nil {
+		if len(w.sources) >= bounds.AuditSourcesMax {
+			w.others++
+			return false
+		}
+		t = &tally{}
+		w.sources[source] = t
 	}
-	w.sources[source]++
-	return w.sources[source] <= bounds.AuditSourceEventsMax
+	return t.take(q, route)
 }
 
 // Flush ends the current second, and logs how many of its events got no line.
@@ -133,8 +189,8 @@ func (l *Log) Flush() {
 		l.timer = nil
 	}
 	for k, w := range l.windows {
-		for source, count := range w.sources {
-			l.summarize(k, source, count-bounds.AuditSourceEventsMax)
+		for source, t := range w.sources {
+			l.summarize(k, source, t.omitted)
 		}
 		l.summarize(k, Actor{Family: k.family}, w.others)
 	}

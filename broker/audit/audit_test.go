@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // open returns a log whose handler takes only errors, and a function that checks how often its
@@ -51,10 +52,10 @@ func TestFloodsWithoutATokenOrOfCancellationsHideNothing(t *testing.T) {
 	log, _, expect := open(t)
 	who := audit.Actor{Family: 1, Subject: "worker"}
 	for range bounds.AuditSourceEventsMax + 2 {
-		log.Record(audit.Deletion, who, "operation", "queue.cancel")
+		log.RecordRequest(wire.Audits[wire.TypeQueueRemove], who, "queue://r/a/k")
 		log.Record(audit.AdminRead, audit.Actor{Remote: "192.0.2.1:1"})
 	}
-	log.Record(audit.Deletion, who, "operation", "queue.purge", "route", "queue://r/a/k")
+	log.RecordRequest(wire.Audits[wire.TypeQueuePurge], who, "queue://r/a/k")
 	log.Flush()
 	expect(1, "operation=queue.purge route=queue://r/a/k")
 	expect(1, "operation=queue.cancel count=2")
@@ -77,4 +78,35 @@ func TestValuesCannotForgeOrSwellALine(t *testing.T) {
 	log.Record(audit.Denial, audit.Actor{Subject: "a\nmsg=audit"}, "route", strings.Repeat("Z", 2*bounds.AuditValueBytesMax))
 	expect(1, "\n")
 	expect(1, "="+strings.Repeat("Z", bounds.AuditValueBytesMax)+"…")
+}
+
+func TestRoutineRequestsGetOneLineASecondForEachRoute(t *testing.T) {
+	log, c, expect := open(t)
+	send, who := wire.Audits[wire.TypeQueueEnqueue], audit.Actor{Family: 1, Subject: "web"}
+	for n := range 1000 {
+		log.RecordRequest(send, who, fmt.Sprint("queue://r/a/", n%2))
+	}
+	expect(1, "route=queue://r/a/0")
+	expect(1, "route=queue://r/a/1")
+	c.Advance(time.Second)
+	expect(1, "operation=queue.send count=998")
+	for n := range 1000 {
+		log.RecordRequest(send, who, fmt.Sprint("queue://r/b/", n))
+	}
+	expect(bounds.AuditSourceEventsMax, "route=queue://r/b/")
+}
+
+func TestRepeatedDefinitionsHideNoOtherRoute(t *testing.T) {
+	log, _, expect := open(t)
+	define, who := wire.Audits[wire.TypeScheduleDefine], audit.Actor{Family: 1, Subject: "loud"}
+	for range bounds.AuditSourceEventsMax + 3 {
+		log.RecordRequest(define, who, "schedule://r/a/noise/run")
+	}
+	for n := range bounds.AuditSourceRoutesMax {
+		log.RecordRequest(define, who, fmt.Sprint("schedule://r/a/other/", n))
+	}
+	log.Flush()
+	expect(bounds.AuditSourceEventsMax, "/noise/")
+	expect(bounds.AuditSourceRoutesMax-1, "/other/")
+	expect(1, "operation=schedule.define count=4")
 }

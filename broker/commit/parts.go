@@ -133,6 +133,9 @@ func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
 	if rejection != nil {
 		return rejection
 	}
+	if p.Replace {
+		queue.AuditReplace(c.session, c.call, r)
+	}
 	entry := wire.QueueEntry{
 		Body: p.Body, Delay: p.Delay, MaxAttempts: p.MaxAttempts, ExpiresAfter: p.ExpiresAfter,
 		Priority: p.Priority, Group: string(p.Group), Unique: string(p.Unique), Replace: p.Replace,

@@ -135,6 +135,7 @@ func (f *family) create(s peer.Session, call peer.Call, def *definition, sinceMs
 			if f.answerExisting(s, call, def, reply) || !f.admit(s, call, 1, def.charge) {
 				return
 			}
+			peer.Audit(s, call, def.queue.Text(), "selector", def.selector.Text())
 			c := f.add(def)
 			c.progress.Next = position
 			f.saveDefinition(s, call, c, reply)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
@@ -58,6 +59,11 @@ func CheckReplace(replace bool, unique string) error {
 		return errors.New("replace needs a unique key")
 	}
 	return nil
+}
+
+// AuditReplace records that a request is about to cancel the jobs of a queue that have its unique key.
+func AuditReplace(s peer.Session, call peer.Call, r pattern.Route) {
+	peer.Audit(s, call, r.Text(), "settings", "Replace=true")
 }
 
 // SendAccess returns the access that sending a job needs. With replace, the job cancels others.

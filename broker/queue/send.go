@@ -86,9 +86,12 @@ func syncWithin(limits *bounds.Limits, buffered bool) time.Duration {
 
 // send executes an ENQUEUE or ENQUEUE_BATCH.
 func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key dedup.Use, within time.Duration) {
-	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(SendAccess(true), r) {
-		d.ReplyDispatchError(s, call, wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
-		return
+	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) {
+		if !s.AuthorizeRoute(SendAccess(true), r) {
+			d.ReplyDispatchError(s, call, wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+			return
+		}
+		AuditReplace(s, call, r)
 	}
 	files, code, text := domain.ParseFiles(list.Owned(), len(jobs))
 	for i := 0; code == 0 && i < len(files); i++ {

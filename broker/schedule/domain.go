@@ -71,7 +71,11 @@ func (d *Domain) CreateBatch(s peer.Session, call peer.Call, req wire.ScheduleCr
 	case req.Entries.Len() == 0:
 		d.CountAndReplyError(s, call, wire.CodeScheduleParseError, "the batch is empty")
 	default:
-		d.create(s, call, req.Entries.Owned())
+		entries := req.Entries.Owned()
+		for _, e := range entries {
+			peer.Audit(s, call, e.Route, "cron", e.Cron)
+		}
+		d.create(s, call, entries)
 	}
 }
 

@@ -148,7 +148,11 @@ func (s *Session) Authorize(level wire.AccessLevel, sel pattern.Selector) bool {
 
 // AuthorizeRoute is part of peer.Session.
 func (s *Session) AuthorizeRoute(level wire.AccessLevel, r pattern.Route) bool {
-	return s.access.Load().AllowsRoute(level, r) || s.denied(level, r.Scheme(), r.Text())
+	if !s.access.Load().AllowsRoute(level, r) {
+		return s.denied(level, r.Scheme(), r.Text())
+	}
+	s.auditAuthorized(level, r)
+	return true
 }
 
 // denied counts and records a denial; it returns false for its callers to pass on. The domain points into the

@@ -237,6 +237,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		)
 		args := []jen.Code{jen.Id("s"), jen.Id("call")}
 		if op.CheckedByHandler {
+			g.audit(b, op)
 			b.Id("t").Dot(g.exported(d.Name)).Dot(g.handlerMethod(op)).Call(append(args, jen.Id("req"), jen.Id("mistake"))...)
 			b.Return(jen.Id("Done"))
 			return
@@ -250,6 +251,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 			g.refuseMistake(op, validRoute(op)),
 			jen.Return(jen.Id("Done")),
 		)
+		g.audit(b, op)
 		b.Id("t").Dot(g.exported(d.Name)).Dot(g.handlerMethod(op)).Call(append(args, jen.Id("req"))...)
 		b.Return(jen.Id("Done"))
 	})

@@ -80,6 +80,8 @@ func (g settingsGen) constants() {
 		jen.Id("Parameters").Index().String().Comment("the names of those of its query"),
 		jen.Id("Role").String().Comment("the least one that may ask; empty if it is open"),
 		jen.Id("Scoped").Bool().Comment("without a parameter family, it shows a token for one family only that family"),
+		jen.Id("Audit").String().Comment("read, or the effect of a change; empty if the audit log does not record it"),
+		jen.Id("Tenant").String().Comment("the parameter that names the family, if that is not family"),
 	)
 	g.f.Line()
 	g.f.Add(doc("AdminPaths are all of them."))
@@ -93,6 +95,12 @@ func (g settingsGen) constants() {
 				p.add("Role", jen.Id("AdminRole"+g.exported(path.Role)))
 			}
 			p.flag("Scoped", path.Scoped)
+			if audit := path.EffectiveAudit(); audit != "none" {
+				p.add("Audit", jen.Lit(audit))
+			}
+			if path.Tenant != "" {
+				p.add("Tenant", jen.Lit(path.Tenant))
+			}
 			if len(path.Parameters) > 0 {
 				p.add("Parameters", jen.Index().String().ValuesFunc(func(names *jen.Group) {
 					for _, parameter := range path.Parameters {

@@ -46,6 +46,8 @@ func (g printer) access() {
 		jen.Return(jen.Lit(0)))
 	g.f.Line()
 	g.permissions()
+	g.actions()
+	g.audits()
 }
 
 func accessName(level string) string { return "Access" + descriptor.Capital(level) }
@@ -74,4 +76,56 @@ func (g printer) permissions() {
 		v.Line()
 	})
 	g.f.Line()
+}
+
+// actions writes the table of every access that each request needs, including what its handler checks.
+func (g printer) actions() {
+	g.f.Add(doc("Need is one access that a request needs."))
+	g.f.Type().Id("Need").Struct(
+		jen.Id("Scheme").String(),
+		jen.Id("Level").Id("AccessLevel"),
+		jen.Id("Of").String().Comment("what the routes are, such as the queue"),
+		jen.Id("Everything").Bool().Comment("for all routes of the scheme, not only for those that the request names"),
+		jen.Id("Optional").Bool().Comment("only if the request names a route of the scheme"),
+		jen.List(jen.Id("With"), jen.Id("Unless")).String().Comment("conditions such as replace; empty for none"))
+	g.f.Line()
+	g.f.Add(doc("Action is a request with every access that it needs."))
+	g.f.Type().Id("Action").Struct(
+		jen.Id("Type").Id("MessageType"),
+		jen.Id("Names").Index().String().Comment("of the SDK calls that need this access, first the request's own"),
+		jen.Id("Needs").Index().Id("Need"))
+	g.f.Line()
+	g.f.Add(doc("Actions lists the requests of all domains."))
+	g.f.Var().Id("Actions").Op("=").Index().Id("Action").ValuesFunc(func(v *jen.Group) {
+		for _, d := range g.Domains {
+			for _, op := range d.Requests() {
+				names := jen.Index().String().ValuesFunc(func(n *jen.Group) {
+					for _, name := range callsOf(op) {
+						n.Lit(d.Name + "." + name)
+					}
+				})
+				needs := jen.Index().Id("Need").ValuesFunc(func(n *jen.Group) {
+					for _, need := range op.Access.Needs(d.Scheme) {
+						n.Line().Values(jen.Lit(need.Scheme), jen.Id(accessName(need.Level)), jen.Lit(need.Of),
+							jen.Lit(need.Everything), jen.Lit(need.Optional), jen.Lit(need.With), jen.Lit(need.Unless))
+					}
+				})
+				v.Line().Values(jen.Id(g.typeNumber(op.Request)), names, needs)
+			}
+		}
+		v.Line()
+	})
+	g.f.Line()
+}
+
+// callsOf returns the names of the SDK calls that need the access of an operation.
+func callsOf(op *descriptor.Operation) []string {
+	names := []string{op.SDKName}
+	for _, other := range op.Operation.Others {
+		names = append(names, other.Name)
+	}
+	if op.Access != nil {
+		names = append(names, op.Access.Calls...)
+	}
+	return names
 }

@@ -22,6 +22,8 @@ func (l *loader) admin() model.Admin {
 				Changes:    v.get("changes").boolean(),
 				Body:       v.get("body").str(),
 				Scoped:     v.get("scoped").boolean(),
+				Audit:      v.get("audit").str(),
+				Tenant:     v.get("tenant").str(),
 				Parameters: list(v.get("parameters"), adminParameter),
 				Answers:    list(v.get("answers"), adminAnswer),
 			}

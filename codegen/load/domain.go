@@ -147,7 +147,10 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		return &model.OtherMethod{Named: named(k.str(), k, v), Method: method(v)}
 	})
 	if a := v.get("access"); a.exists() {
-		op.Access = &model.Access{Pos: a.pos(), Level: a.get("level").str(), On: a.get("on").str(), As: a.get("as").str()}
+		op.Access = access(a)
+	}
+	if a := v.get("audit"); a.exists() {
+		op.Audit = audit(a)
 	}
 	if d := v.get("deferred"); d.exists() {
 		op.Deferred = &model.Deferred{

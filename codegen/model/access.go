@@ -1,5 +1,7 @@
 package model
 
+import "cmp"
+
 // AccessLevel is a kind of access that an operation can need.
 type AccessLevel struct {
 	Name, Doc string
@@ -28,4 +30,29 @@ func Includes(level, other string) bool {
 		}
 	}
 	return level == other || level == "all"
+}
+
+// Need is one access that a request needs.
+type Need struct {
+	Pos           Pos
+	Level, Scheme string
+	Of            string // what the routes are, such as "the queue"
+	Everything    bool   // on all routes of the scheme
+	Optional      bool   // only if the request names such a route
+	With, Unless  string // conditions, "" for none
+}
+
+// Needs returns every access that a request on routes of the scheme needs, first the one that dispatch checks.
+func (a *Access) Needs(scheme string) []*Need {
+	switch {
+	case a == nil:
+		return nil
+	case a.Level == "session":
+		return a.Also
+	}
+	own := &Need{
+		Pos: a.Pos, Level: a.Level, Scheme: scheme, Of: "the " + cmp.Or(a.On, "routes"),
+		Everything: a.As == "everything", Unless: a.Unless,
+	}
+	return append([]*Need{own}, a.Also...)
 }

@@ -22,6 +22,8 @@ type AdminPath struct {
 	Body       string // describes the bytes of the request's body; empty if it has none
 	Role       string // the least one of AdminRoles that may ask; empty if it is open
 	Scoped     bool   // without a parameter family, it shows a token for one family only that family
+	Audit      string // none, read, or the effect of a change; "" if the specification does not say
+	Tenant     string // the parameter that names the family, "" for family
 	Parameters []*AdminParameter
 	Answers    []*AdminAnswer
 }

@@ -319,6 +319,7 @@ type Operation struct {
 	Method     *Method // nil when people write the method
 	Others     []*OtherMethod
 	Access     *Access
+	Audit      *Audit   // nil if the specification does not say
 	Mistakes   Mistakes // merged with those of the domain
 	Request    []*Field
 	Reply      []*Field
@@ -382,6 +383,10 @@ type Access struct {
 	Level string // the name of one of AccessLevels
 	On    string // field, "" for session and everything
 	As    string // exact, contained, everything
+
+	Unless string   // a condition under which it is not needed
+	Also   []*Need  // what the handler checks besides
+	Calls  []string // further SDK calls that need the same
 }
 
 // Deferred means that a second reply may follow.

@@ -3,6 +3,7 @@ package pages
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
@@ -21,12 +22,14 @@ func (g pages) requests() []*descriptor.Operation {
 // permissionsDoc is the data of permissions.md.
 type permissionsDoc struct {
 	head
-	Rows []permissionDoc
+	Rows  []permissionDoc
+	Paths []*model.AdminPath // those that the audit log records
 }
 
 type permissionDoc struct {
 	Number                       int
 	Name, Anchor, Access, Target string
+	Also, Audit                  string
 }
 
 func (g pages) permissions() permissionsDoc {
@@ -34,11 +37,43 @@ func (g pages) permissions() permissionsDoc {
 	for _, op := range g.requests() {
 		row := permissionDoc{Number: op.Number, Name: op.Request.Path, Anchor: anchor(op.Request.Path), Access: "none"}
 		if op.Access != nil {
-			row.Access, row.Target = op.Access.Level, accessTarget(op.Access)
+			row.Access, row.Target = op.Access.Level, accessTarget(op.Access)+conditions(&model.Need{Unless: op.Access.Unless})
+			row.Also = furtherAccess(op.Access)
+		}
+		if op.Audit.Recorded() {
+			row.Audit = strings.TrimSpace(codeSpan(op.Audit.Event) + " " + op.Audit.When)
 		}
 		out.Rows = append(out.Rows, row)
 	}
+	for _, path := range g.Admin.Paths {
+		if path.EffectiveAudit() != "none" {
+			out.Paths = append(out.Paths, path)
+		}
+	}
 	return out
+}
+
+// furtherAccess lists what the handler of a request checks.
+func furtherAccess(a *model.Access) string {
+	var needs []string
+	for _, need := range a.Also {
+		needs = append(needs, codeSpan(need.Level)+" on "+need.Of+conditions(need))
+	}
+	return strings.Join(needs, "; ")
+}
+
+// conditions says when an access is needed, unless it always is.
+func conditions(need *model.Need) (text string) {
+	if need.Optional {
+		text += ", if any"
+	}
+	if need.With != "" {
+		text += ", with " + codeSpan(need.With)
+	}
+	if need.Unless != "" {
+		text += ", unless " + codeSpan(need.Unless)
+	}
+	return text
 }
 
 // accessTarget says what a permission must cover.

@@ -16,7 +16,7 @@ var messageRules = []Rule{
 	{"RANGE_ORDER", "A range goes upwards, and ranges of one kind do not overlap.", rangeOrder},
 	{"OPERATION_ERRORS", "An operation lists every code that dispatch and its fields can answer.", operationErrors},
 	{"OPERATION_MISTAKES", "Every mistake that is found before the domain is asked has an answer.", operationMistakes},
-	{"OPERATION_ACCESS", "The permission names a route of the request as exact or a selector as contained.", operationAccess},
+	{"OPERATION_ACCESS", "The permission names a route of the request as exact or a selector as contained, and the audit names fields that it can show.", operationAccess},
 	{"OPERATION_DEFERRED", "A deferred reply hangs on values of an enumeration in the reply.", operationDeferred},
 	{"OPERATION_TRAITS", "A request that waits parks, and one that may overtake has priority.", operationTraits},
 	{"OPERATION_PAGED", "A listing names a cursor that goes in and comes out, and a list.", operationPaged},
@@ -278,7 +278,10 @@ func operationMistakes(c *checker) {
 }
 
 func operationAccess(c *checker) {
+	c.adminAudits()
 	c.eachOperation(func(_ *model.Domain, op *model.Operation) {
+		c.furtherAccess(op)
+		c.audit(op)
 		a := op.Access
 		if a == nil || op.CheckedByHandler && a.On == "" {
 			return

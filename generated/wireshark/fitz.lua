@@ -2299,7 +2299,7 @@ layouts["schedule.define.request"] = {
   {name = "payload", kind = "bytes",
     doc = "The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max."},
   {name = "queue", kind = "string", presence = "flag",
-    doc = "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue."},
+    doc = "The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue."},
   {name = "missed", kind = "number", size = 1, names = "schedule.missed_policy", closed = true, presence = "flag",
     doc = "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."},
   {name = "time_zone", kind = "string", presence = "flag",

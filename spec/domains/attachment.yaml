@@ -18,7 +18,14 @@ operations:
     message: 950
     doc: Start a file or a pipe. It needs write access to the route.
     needs: transfer
-    access: {level: session}
+    access:
+      level: session
+      also:
+        - {level: write, scheme: kv, of: the payload's keyspace, optional: true}
+        - {level: send, scheme: queue, of: the payload's queue, optional: true}
+        - {level: write, scheme: stream, of: the payload's stream, optional: true}
+        - {level: exchange, scheme: rpc, of: the payload's RPC route, optional: true}
+    audit: none
     checked_by_handler: true
     request:
       - {name: route, type: string, bound: route_bytes_max, doc: "The queue, keyspace, stream or call that the payload is for."}
@@ -35,6 +42,7 @@ operations:
     doc: "Write one block. A block shorter than attachment_block_bytes is the last."
     needs: transfer
     access: {level: session}
+    audit: none
     request:
       - {name: key, type: uuid, role: capability, doc: From CREATE.}
       - {name: block, type: u32, doc: "The number of the block, from 0."}
@@ -52,6 +60,7 @@ operations:
     doc: Read one block. A block after the last one is empty.
     needs: transfer
     access: {level: session}
+    audit: none
     request:
       - {name: id, type: uuid, role: capability, doc: The payload.}
       - {name: block, type: u32, doc: "The number of the block, from 0."}
@@ -69,6 +78,7 @@ operations:
     doc: Cancel a pipe or an unfinished upload. Any other payload stays.
     needs: transfer
     access: {level: session}
+    audit: none
     request:
       - {name: id, type: uuid, role: capability, doc: The payload.}
     reply: []
@@ -81,6 +91,7 @@ operations:
     doc: "Return this session's ticket, with which a second session moves blocks on its behalf."
     needs: tickets
     access: {level: session}
+    audit: none
     request: []
     reply:
       - {name: ticket, type: string, bound: ticket_bytes_max, role: secret, doc: Presented in CONNECT in place of a token. It ends with this session.}

@@ -128,7 +128,17 @@ operations:
     message: 800
     doc: "Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request."
     needs: commits
-    access: {level: session}
+    access:
+      level: session
+      also:
+        - {level: write, scheme: kv, of: a part's keyspace, optional: true, unless: check}
+        - {level: read, scheme: kv, of: a part's keyspace, optional: true, with: check}
+        - {level: write, scheme: stream, of: a part's stream, optional: true}
+        - {level: send, scheme: queue, of: a part's queue, optional: true, unless: complete}
+        - {level: consume, scheme: queue, of: a part's queue, optional: true, with: complete}
+        - {level: write, scheme: queue, of: a part's queue, optional: true, with: replace}
+        - {level: write, scheme: lease, of: the fence's lease, optional: true}
+    audit: {event: deletion, when: for a send with replace, routine: true}
     checked_by_handler: true
     request:
       - {name: parts, type: list<part>, bound: commit_parts_max, bytes: record_value_max, doc: "The parts, at least one."}
@@ -150,6 +160,7 @@ operations:
     doc: Reply when every change that this session was answered for has reached a level.
     needs: levels
     access: {level: session}
+    audit: none
     request:
       - {name: level, type: level, doc: The level.}
     reply: []

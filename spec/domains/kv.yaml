@@ -58,11 +58,19 @@ structs:
     doc: A payload that travels in blocks and belongs to an item of this message.
     fields: [{include: file}]
 
+# Whichever request writes the definitions of connectors is audited, when its route is authorized (A-78).
 operations:
   begin:
     message: 100
     doc: Open a transaction on one route. A read-only one needs read access instead of write access.
-    access: {level: write, on: route, as: exact}
+    access:
+      level: write
+      on: route
+      as: exact
+      unless: read_only
+      also:
+        - {level: read, scheme: kv, of: the keyspace, with: read_only}
+    audit: none
     checked_by_handler: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
@@ -78,6 +86,7 @@ operations:
     message: 101
     doc: Commit a transaction.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -93,6 +102,7 @@ operations:
     message: 102
     doc: Roll back a transaction.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -106,6 +116,7 @@ operations:
     message: 103
     doc: Read the value of a key.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -123,6 +134,7 @@ operations:
     message: 104
     doc: Set the value of a key.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -140,6 +152,7 @@ operations:
     message: 105
     doc: Set the value of a key that is absent.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -157,6 +170,7 @@ operations:
     message: 106
     doc: Remove a key. One that is absent counts as removed.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -171,6 +185,7 @@ operations:
     message: 107
     doc: Remove the keys of a range.
     access: {level: session}
+    audit: {event: deletion, route: route}
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -186,6 +201,7 @@ operations:
     message: 108
     doc: Read one page of keys.
     access: {level: session}
+    audit: none
     checked_by_handler: true
     request:
       - {name: tx, type: u64, role: capability, doc: The transaction.}
@@ -208,6 +224,7 @@ operations:
     message: 109
     doc: Subscribe to commit notifications for matching routes.
     access: {level: read, on: pattern, as: contained}
+    audit: none
     mistakes: {malformed: KV_INVALID_SUBSCRIPTION_PATTERN, route: KV_INVALID_SUBSCRIPTION_PATTERN}
     request:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
@@ -223,6 +240,7 @@ operations:
     message: 110
     doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: pattern, as: contained}
+    audit: none
     mistakes: {malformed: KV_INVALID_SUBSCRIPTION_PATTERN, route: KV_INVALID_SUBSCRIPTION_PATTERN}
     request:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
@@ -236,7 +254,8 @@ operations:
     message: 112
     doc: Read one key without a transaction.
     needs: one_request
-    access: {level: read, on: route, as: exact}
+    access: {level: read, on: route, as: exact, calls: [get, view]}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -253,7 +272,8 @@ operations:
     message: 113
     doc: Put, insert or delete one key without a transaction.
     needs: one_request
-    access: {level: write, on: route, as: exact}
+    access: {level: write, on: route, as: exact, calls: [put, insert, delete]}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -277,7 +297,8 @@ operations:
     message: 114
     doc: "Open a read-write transaction, and wait for the keyspace if it has a writer."
     needs: one_request
-    access: {level: write, on: route, as: exact}
+    access: {level: write, on: route, as: exact, calls: [update, delete_range]}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the keyspace.}
@@ -294,6 +315,7 @@ operations:
     doc: "Read the keys of a prefix that have changed since a cursor, and wait if there is none."
     needs: kv_control
     access: {level: read, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: prefix, type: bytes, bound: kv_key_bytes_max, doc: What the keys start with.}
@@ -317,6 +339,7 @@ operations:
     doc: Read several keys from one snapshot.
     needs: kv_control
     access: {level: read, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: keys, type: list<named_key>, bound: kv_scan_page_max, code: KV_INVALID_ROUTE, bytes: record_value_max, doc: The keys.}
@@ -334,6 +357,7 @@ operations:
     doc: Add a number to the value of a key.
     needs: kv_control
     access: {level: write, on: route, as: exact}
+    audit: none
     method:
       returns: value
       doc: >-
@@ -360,6 +384,7 @@ operations:
     doc: "Insert a held key, and wait while the key is present. It is safe to resend."
     needs: kv_control
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -381,6 +406,7 @@ operations:
     doc: Start the duration of a held key again.
     needs: kv_control
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -399,6 +425,7 @@ operations:
     doc: Remove a key if this holder holds it.
     needs: kv_control
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}

@@ -57,6 +57,7 @@ operations:
     message: 400
     doc: "Acquire the lease on one concrete route, optionally waiting for it."
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: What to hold.}
       - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: "The owner id; ownership belongs to this id together with the session."}
@@ -76,6 +77,7 @@ operations:
     sdk_name: extend
     doc: Replace the deadline of a held lease.
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The held route.}
       - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: Owner of the acquire.}
@@ -94,6 +96,7 @@ operations:
     message: 402
     doc: Release a lease. Releasing a lease that is not held succeeds.
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The held route.}
       - {name: owner_id, type: string, bound: lease_owner_bytes_max, text: owner id too long, role: claim, doc: Owner of the acquire.}
@@ -112,6 +115,7 @@ operations:
       doc: Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
     doc: Who holds one route, and how many wait for it.
     access: {level: read, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The route asked for.}
     reply:
@@ -128,7 +132,8 @@ operations:
     message: 407
     doc: Subscribe to every grant and release on matching routes.
     mistakes: {malformed: LEASE_INVALID_SUBSCRIPTION_ROUTE, route: LEASE_INVALID_SUBSCRIPTION_ROUTE}
-    access: {level: read, on: selector, as: contained}
+    access: {level: read, on: selector, as: contained, calls: [observe]}
+    audit: none
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
@@ -144,6 +149,7 @@ operations:
     doc: Remove a registration. Removing an unknown one succeeds.
     mistakes: {malformed: LEASE_INVALID_SUBSCRIPTION_ROUTE, route: LEASE_INVALID_SUBSCRIPTION_ROUTE}
     access: {level: read, on: selector, as: contained}
+    audit: none
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: The selector string that was subscribed.}
     reply: []
@@ -156,7 +162,8 @@ operations:
     message: 410
     doc: "One page of the leases that match a selector, from one snapshot."
     mistakes: {route: LEASE_INVALID_LIST_PATTERN}
-    access: {level: read, on: selector, as: contained}
+    access: {level: read, on: selector, as: contained, calls: [observe]}
+    audit: none
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: Which leases.}
       - {name: cursor, type: lease_cursor, presence: flag, doc: Cursor of the page before.}

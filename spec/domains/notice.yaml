@@ -11,6 +11,7 @@ operations:
     doc: Send a notice to every registration that matches its route now.
     mistakes: {malformed: NOTICE_INVALID_ROUTE, route: NOTICE_INVALID_ROUTE}
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the notice.}
       - {name: body, type: bytes, bound: notice_body_max, code: NOTICE_INVALID_ROUTE, doc: Content of the notice.}
@@ -23,6 +24,7 @@ operations:
     message: 501
     doc: Receive the notices whose routes match.
     access: {level: read, on: pattern, as: contained}
+    audit: none
     request:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
     reply:
@@ -38,6 +40,7 @@ operations:
     message: 502
     doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: session}
+    audit: none
     request:
       - {name: subscription_id, type: u64, role: registration, doc: "The registration. 0 removes nothing and acts as a barrier."}
     reply: []
@@ -50,6 +53,7 @@ operations:
     message: 503
     doc: Remove all registrations of this session.
     access: {level: session}
+    audit: none
     request: []
     reply: []
     errors: [NOTICE_INVALID_PATTERN, NOTICE_BUSY]

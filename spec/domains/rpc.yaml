@@ -92,7 +92,8 @@ operations:
   subscribe_worker:
     message: 300
     doc: Receive calls whose routes match.
-    access: {level: serve, on: pattern, as: contained}
+    access: {level: serve, on: pattern, as: contained, calls: [serve]}
+    audit: none
     request:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
       - {name: max_concurrent, type: u32, min: 1, max: rpc_worker_credit_max, doc: The number of concurrent calls that the worker accepts.}
@@ -109,6 +110,7 @@ operations:
     message: 301
     doc: Stop receiving calls for a pattern. Running calls continue.
     access: {level: serve, on: pattern, as: contained}
+    audit: none
     request:
       - {name: pattern, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
     reply:
@@ -123,6 +125,7 @@ operations:
     doc: Call one of the workers of a route.
     mistakes: {malformed: RPC_BACKEND_ERROR, route: RPC_INVALID_ROUTE}
     access: {level: call, on: route, as: exact}
+    audit: none
     request:
       - {name: call_id, type: uuid, role: opaque, doc: Unique among the live calls of the session.}
       - {name: route, type: route, bound: route_bytes_max, doc: Concrete route of the call.}

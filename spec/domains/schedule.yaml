@@ -58,6 +58,7 @@ operations:
         The broker validates the cron expression.
     doc: Store a definition, in place of one with the same route.
     access: {level: write, on: route, as: exact}
+    audit: {event: definition, route: route, shows: {cron: cron}}
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: Identity of the definition.}
       - {name: cron, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, doc: When it is due.}
@@ -75,6 +76,7 @@ operations:
       doc: Removes a definition. Cancelling one that does not exist succeeds.
     doc: Remove a definition. One that does not exist counts as removed.
     access: {level: write, on: route, as: exact}
+    audit: {event: deletion, route: route}
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: Identity of the definition.}
     reply: []
@@ -86,6 +88,7 @@ operations:
     message: 702
     doc: Read one page of definitions by its offset.
     access: {level: read, as: everything}
+    audit: none
     sdk_name: list_by_offset
     request:
       - {name: offset, type: u64, presence: tail_flag, doc: How many to pass over.}
@@ -102,6 +105,7 @@ operations:
     message: 703
     doc: Receive the occurrences whose routes match.
     access: {level: read, on: selector, as: contained}
+    audit: none
     mistakes: {malformed: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN, route: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN}
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
@@ -118,6 +122,7 @@ operations:
     message: 704
     doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: selector, as: contained}
+    audit: none
     mistakes: {malformed: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN, route: SCHEDULE_INVALID_SUBSCRIPTION_PATTERN}
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
@@ -131,6 +136,7 @@ operations:
     message: 706
     doc: Store several definitions, all or none. Access is needed to every route.
     access: {level: write}
+    audit: {event: definition, when: for each entry}
     sdk_name: create_many
     method:
       options: none
@@ -147,6 +153,7 @@ operations:
     message: 707
     doc: Read one page of definitions behind another.
     access: {level: read, as: everything}
+    audit: none
     sdk_name: list
     method:
       options: none
@@ -169,7 +176,14 @@ operations:
     message: 708
     needs: schedule_jobs
     doc: Store a definition with its options, in place of any with the same route.
-    access: {level: write, on: route, as: exact}
+    access:
+      level: write
+      on: route
+      as: exact
+      also:
+        - {level: send, scheme: queue, of: the queue, optional: true}
+        - {level: write, scheme: queue, of: the queue, optional: true, with: replace}
+    audit: {event: definition, route: route, shows: {cron: cron, queue: queue}}
     method:
       result: schedule_receipt
       options: define_options
@@ -183,7 +197,7 @@ operations:
       - {name: route, type: route, bound: route_bytes_max, doc: "The identity of the definition, such as schedule://acme/ops/report/run."}
       - {name: cron, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, doc: "When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily."}
       - {name: payload, type: bytes, bound: record_value_max, doc: "The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max."}
-      - {name: queue, type: string, bound: route_bytes_max, presence: flag, doc: "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue."}
+      - {name: queue, type: string, bound: route_bytes_max, presence: flag, doc: "The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue."}
       - {name: missed, type: missed_policy, code: SCHEDULE_INVALID_TARGET, presence: flag, doc: "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."}
       - {name: time_zone, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, presence: flag, doc: "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC."}
       - {name: single, type: bool, presence: flag, doc: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.}
@@ -202,6 +216,7 @@ operations:
     needs: schedule_jobs
     doc: Read one page of definitions with their options and state.
     access: {level: read, as: everything}
+    audit: none
     method:
       options: describe_options
       doc: >-

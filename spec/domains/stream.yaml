@@ -231,6 +231,7 @@ operations:
     message: 600
     doc: Open an append session on one resource.
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
       - {name: ingest_metadata, type: bytes, bound: stream_ingest_metadata_max, presence: flag, doc: Ignored.}
@@ -245,6 +246,7 @@ operations:
     message: 601
     doc: Add a record to an append session. Its route counts for stream_record_bytes_max.
     access: {level: session}
+    audit: none
     request:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
       - {name: expected_offset, type: u64, doc: The next offset of the resource.}
@@ -264,6 +266,7 @@ operations:
     message: 602
     doc: Commit an append session's records.
     access: {level: session}
+    audit: none
     request:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
       - {name: sync, type: bool, doc: Reply after the fsync.}
@@ -278,6 +281,7 @@ operations:
     message: 603
     doc: Discard an append session's records.
     access: {level: session}
+    audit: none
     request:
       - {name: append_session, type: u64, role: capability, doc: The append session.}
     reply: []
@@ -289,6 +293,7 @@ operations:
     message: 604
     doc: Read one page of the logs that match.
     access: {level: read, on: selector, as: contained}
+    audit: none
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: Which logs.}
       - {name: from_offset, type: u64, doc: First offset to examine.}
@@ -317,6 +322,7 @@ operations:
     message: 605
     doc: Read the latest record of a resource.
     access: {level: read, on: route, as: contained}
+    audit: none
     request:
       - {name: route, type: selector, bound: route_bytes_max, doc: The resource.}
     reply:
@@ -333,6 +339,7 @@ operations:
     message: 606
     doc: Describe a resource.
     access: {level: read, on: route, as: contained}
+    audit: none
     sdk_name: info
     request:
       - {name: route, type: selector, bound: route_bytes_max, doc: The resource.}
@@ -347,6 +354,7 @@ operations:
     message: 607
     doc: Subscribe to commit notifications for matching routes.
     access: {level: read, on: selector, as: contained}
+    audit: none
     mistakes: {malformed: STREAM_INVALID_SELECTOR, route: STREAM_INVALID_SELECTOR}
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: "The pattern; its exact string identifies the registration."}
@@ -363,6 +371,7 @@ operations:
     message: 608
     doc: Remove a registration of this session. Removing an unknown one succeeds.
     access: {level: read, on: selector, as: contained}
+    audit: none
     mistakes: {malformed: STREAM_INVALID_SELECTOR, route: STREAM_INVALID_SELECTOR}
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: The pattern string that was subscribed.}
@@ -376,7 +385,8 @@ operations:
     message: 610
     doc: "Append records to one resource, all or none, without an append session."
     needs: one_request
-    access: {level: write, on: route, as: exact}
+    access: {level: write, on: route, as: exact, calls: [append]}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
       - {name: records, type: list<new_record>, bound: stream_append_records_max, code: STREAM_RECORD_TOO_LARGE, bytes: record_value_max, doc: "The records. With none, nothing is stored."}
@@ -397,7 +407,8 @@ operations:
     message: 611
     doc: "Read one page of the logs that match, and wait if there is nothing to read."
     needs: one_request
-    access: {level: read, on: selector, as: contained}
+    access: {level: read, on: selector, as: contained, calls: [follow]}
+    audit: none
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: Which logs.}
       - {name: position, type: u64, doc: "First offset to examine, in the selector's scope."}
@@ -427,6 +438,7 @@ operations:
     doc: Remove a resource with all its records.
     needs: one_request
     access: {level: all, on: route, as: exact}
+    audit: {event: deletion, route: route}
     method:
       doc: >-
         Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
@@ -443,6 +455,7 @@ operations:
     doc: "Open an append session, and wait for the resource if it has one."
     needs: one_request
     access: {level: write, on: route, as: exact}
+    audit: none
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
       - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the resource.}
@@ -460,6 +473,7 @@ operations:
     doc: "Find the position of the end, or of a time."
     needs: one_request
     access: {level: read, on: selector, as: contained}
+    audit: none
     method:
       result: stream_location
       options: locate_options
@@ -481,7 +495,15 @@ operations:
     message: 615
     doc: Store a consumer, which feeds a queue from the streams that match.
     needs: stream_control
-    access: {level: read, on: selector, as: contained}
+    access:
+      level: read
+      on: selector
+      as: contained
+      calls: [consume]
+      also:
+        - {level: consume, scheme: queue, of: the queue}
+        - {level: send, scheme: queue, of: the queue, unless: existing}
+    audit: {event: definition, when: unless the consumer exists}
     method:
       doc: >-
         Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is durable.
@@ -500,7 +522,13 @@ operations:
     message: 616
     doc: "Replace the definition of a consumer, and keep its position."
     needs: stream_control
-    access: {level: read, on: selector, as: contained}
+    access:
+      level: read
+      on: selector
+      as: contained
+      also:
+        - {level: write, scheme: queue, of: the queue}
+    audit: {event: policy_change, route: queue, shows: {selector: selector}}
     method:
       doc: >-
         Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default. The
@@ -516,13 +544,18 @@ operations:
     message: 617
     doc: Move the position of a consumer.
     needs: stream_control
-    access: {level: session}
+    access:
+      level: session
+      also:
+        - {level: write, scheme: queue, of: the queue}
+        - {level: read, scheme: stream, of: the consumer's streams}
+    audit: {event: policy_change, route: queue}
     checked_by_handler: true
     method:
       returns: position
       doc: >-
         Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs stay,
-        and records that are read again make new jobs. It needs the same access as creating the consumer.
+        and records that are read again make new jobs. It needs read access to the streams and write access to the queue.
     request:
       - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
       - {include: consumer_start}
@@ -537,7 +570,11 @@ operations:
     message: 618
     doc: Remove a consumer.
     needs: stream_control
-    access: {level: session}
+    access:
+      level: session
+      also:
+        - {level: write, scheme: queue, of: the queue}
+    audit: {event: deletion, route: queue}
     checked_by_handler: true
     method:
       returns: deleted
@@ -556,7 +593,11 @@ operations:
     message: 619
     doc: Read the definition and the lag of a consumer.
     needs: stream_control
-    access: {level: session}
+    access:
+      level: session
+      also:
+        - {level: read, scheme: queue, of: the queue}
+    audit: none
     checked_by_handler: true
     method:
       result: stream_consumer_info
@@ -586,6 +627,7 @@ operations:
     doc: Change the limits of a stream's retention that are given.
     needs: stream_control
     access: {level: all, on: route, as: exact}
+    audit: {event: policy_change, route: route, only_with_settings: true}
     method:
       result: stream_retention
       doc: >-

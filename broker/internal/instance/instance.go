@@ -164,9 +164,6 @@ func (in *instance) assemble() error {
 		in.domains = append(in.domains, d)
 	}
 	options.Audit = in.host.Audit
-	if options.Audit != nil {
-		in.handlers = audited(in.handlers)
-	}
 	options.Domains = domains{dispatch.New(limits, in.handlers), in.domains}
 	options.Revocations = in.revocations
 	in.hub = session.NewHub(options)

@@ -29,6 +29,9 @@ var harmless = map[string][]string{
 		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method"},
 	"its rows join those of the shared files, where their keys are compared": {
 		"domain.declares"},
+	"it decides only what the broker logs": {"domain.operations.audit"},
+	"it describes what a handler checks, which TestTokenCheckAgreesWithTheBroker compares": {
+		"domain.operations.access.also", "domain.operations.access.unless", "domain.operations.access.calls"},
 	"it decides only how a client waits": {
 		"domain.operations.priority", "domain.operations.waits_for_data", "domain.operations.delays_drain"},
 	"it decides only what a client's sync reports": {"domain.operations.stores"},

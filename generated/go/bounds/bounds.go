@@ -206,6 +206,9 @@ const (
 	// AuditSourceEventsMax: audit lines in a second, per kind of event, identity and address. Beyond it: further events are
 	// counted in one line that names the source; an admin's reads and changes have no limit.
 	AuditSourceEventsMax = 50
+	// AuditSourceRoutesMax: routes in a second, per definitions or policy changes of one operation, identity and address.
+	// Beyond it: further events are counted in one line that names the source.
+	AuditSourceRoutesMax = 1024
 	// AuditSourcesMax: identities and addresses in a second, per kind of event and family. Beyond it: the events of further
 	// sources are counted in one line.
 	AuditSourcesMax = 1024
@@ -1040,6 +1043,7 @@ var All = []Bound{
 	{Name: "revocation_value_bytes_max", Default: RevocationValueBytesMax, Unit: "bytes", Scope: "revoked subject or token id", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the revocation is rejected", Because: "all are kept in memory"},
 	{Name: "admin_tokens_file_bytes_max", Default: AdminTokensFileBytesMax, Unit: "bytes", Scope: "admin_tokens_file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected, and the previous tokens stay in service", Because: "the wrong file must not be read into memory"},
 	{Name: "audit_source_events_max", Default: AuditSourceEventsMax, Unit: "audit lines in a second", Scope: "kind of event, identity and address", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "further events are counted in one line that names the source; an admin's reads and changes have no limit", Because: "one client must not fill the log, or push the events of others out of it"},
+	{Name: "audit_source_routes_max", Default: AuditSourceRoutesMax, Unit: "routes in a second", Scope: "definitions or policy changes of one operation, identity and address", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "further events are counted in one line that names the source", Because: "a program that defines its schedules at once must not lose their names, and each route takes memory"},
 	{Name: "audit_sources_max", Default: AuditSourcesMax, Unit: "identities and addresses in a second", Scope: "kind of event and family", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "the events of further sources are counted in one line", Because: "peers choose their addresses, and each source takes memory"},
 	{Name: "audit_value_bytes_max", Default: AuditValueBytesMax, Unit: "bytes", Scope: "value in an audit line", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "it is cut, and ends with an ellipsis", Because: "a peer must not choose the size of a log line"},
 	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},

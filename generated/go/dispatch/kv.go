@@ -3,6 +3,8 @@
 package dispatch
 
 import (
+	"strings"
+
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -167,6 +169,10 @@ func (t *Table) kvDeleteRange(s peer.Session, call peer.Call, value []byte) Outc
 		e := codec.AsError(mistake)
 		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
 		return Malformed
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
 	}
 	t.KV.DeleteRange(s, call, req, mistake)
 	return Done

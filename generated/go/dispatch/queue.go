@@ -3,6 +3,9 @@
 package dispatch
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -379,6 +382,13 @@ func (t *Table) queueRemove(s peer.Session, call peer.Call, value []byte) Outcom
 		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
 	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasForce {
+			given = append(given, fmt.Sprint("Force=", req.Force))
+		}
+		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
+	}
 	t.Queue.Remove(s, call, target, req)
 	return Done
 }
@@ -460,6 +470,43 @@ func (t *Table) queueConfigure(s peer.Session, call peer.Call, value []byte) Out
 		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
 	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasPaused {
+			given = append(given, fmt.Sprint("Paused=", req.Paused))
+		}
+		if req.HasConcurrency {
+			given = append(given, fmt.Sprint("Concurrency=", req.Concurrency))
+		}
+		if req.HasRate {
+			given = append(given, fmt.Sprint("Rate=", req.Rate))
+		}
+		if req.HasRatePeriod {
+			given = append(given, fmt.Sprint("RatePeriod=", req.RatePeriod))
+		}
+		if req.HasBurst {
+			given = append(given, fmt.Sprint("Burst=", req.Burst))
+		}
+		if req.HasGroupConcurrency {
+			given = append(given, fmt.Sprint("GroupConcurrency=", req.GroupConcurrency))
+		}
+		if req.HasMaxAttempts {
+			given = append(given, fmt.Sprint("MaxAttempts=", req.MaxAttempts))
+		}
+		if req.HasFirstBackoff {
+			given = append(given, fmt.Sprint("FirstBackoff=", req.FirstBackoff))
+		}
+		if req.HasLongestBackoff {
+			given = append(given, fmt.Sprint("LongestBackoff=", req.LongestBackoff))
+		}
+		if req.HasKeepFinished {
+			given = append(given, fmt.Sprint("KeepFinished=", req.KeepFinished))
+		}
+		if req.HasKeepDead {
+			given = append(given, fmt.Sprint("KeepDead=", req.KeepDead))
+		}
+		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
+	}
 	t.Queue.Configure(s, call, target, req)
 	return Done
 }
@@ -513,6 +560,13 @@ func (t *Table) queuePurge(s peer.Session, call peer.Call, value []byte) Outcome
 		e := codec.AsError(mistake)
 		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasFinishedOnly {
+			given = append(given, fmt.Sprint("FinishedOnly=", req.FinishedOnly))
+		}
+		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
 	}
 	t.Queue.Purge(s, call, target, req)
 	return Done

@@ -3,6 +3,9 @@
 package dispatch
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -67,6 +70,10 @@ func (t *Table) scheduleCreate(s peer.Session, call peer.Call, value []byte) Out
 		t.Schedule.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
 	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "cron", string(req.Cron), "settings", strings.Join(given, " "))
+	}
 	t.Schedule.Create(s, call, target, req)
 	return Done
 }
@@ -93,6 +100,10 @@ func (t *Table) scheduleCancel(s peer.Session, call peer.Call, value []byte) Out
 		e := codec.AsError(mistake)
 		t.Schedule.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
 	}
 	t.Schedule.Cancel(s, call, target, req)
 	return Done
@@ -231,6 +242,31 @@ func (t *Table) scheduleDefine(s peer.Session, call peer.Call, value []byte) Out
 		e := codec.AsError(mistake)
 		t.Schedule.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasMissed {
+			given = append(given, fmt.Sprint("Missed=", req.Missed))
+		}
+		if req.HasSingle {
+			given = append(given, fmt.Sprint("Single=", req.Single))
+		}
+		if req.HasMaxAttempts {
+			given = append(given, fmt.Sprint("MaxAttempts=", req.MaxAttempts))
+		}
+		if req.HasExpiresAfter {
+			given = append(given, fmt.Sprint("ExpiresAfter=", req.ExpiresAfter))
+		}
+		if req.HasPriority {
+			given = append(given, fmt.Sprint("Priority=", req.Priority))
+		}
+		if req.HasReplace {
+			given = append(given, fmt.Sprint("Replace=", req.Replace))
+		}
+		if req.HasKeepFinished {
+			given = append(given, fmt.Sprint("KeepFinished=", req.KeepFinished))
+		}
+		peer.Audit(s, call, string(req.Route), "cron", string(req.Cron), "queue", string(req.Queue), "settings", strings.Join(given, " "))
 	}
 	t.Schedule.Define(s, call, target, req)
 	return Done

@@ -3,6 +3,9 @@
 package dispatch
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -357,6 +360,10 @@ func (t *Table) streamDelete(s peer.Session, call peer.Call, value []byte) Outco
 		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
 	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
+	}
 	t.Stream.Delete(s, call, target, req)
 	return Done
 }
@@ -465,6 +472,16 @@ func (t *Table) streamUpdateConsumer(s peer.Session, call peer.Call, value []byt
 		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
 	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasOrder {
+			given = append(given, fmt.Sprint("Order=", req.Order))
+		}
+		if req.HasWindow {
+			given = append(given, fmt.Sprint("Window=", req.Window))
+		}
+		peer.Audit(s, call, string(req.Queue), "selector", string(req.Selector), "settings", strings.Join(given, " "))
+	}
 	t.Stream.UpdateConsumer(s, call, target, req)
 	return Done
 }
@@ -478,6 +495,19 @@ func (t *Table) streamSeekConsumer(s peer.Session, call peer.Call, value []byte)
 		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
 		return Malformed
 	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasStart {
+			given = append(given, fmt.Sprint("Start=", req.Start))
+		}
+		if req.HasSince {
+			given = append(given, fmt.Sprint("Since=", req.Since))
+		}
+		if req.HasPosition {
+			given = append(given, fmt.Sprint("Position=", req.Position))
+		}
+		peer.Audit(s, call, string(req.Queue), "settings", strings.Join(given, " "))
+	}
 	t.Stream.SeekConsumer(s, call, req, mistake)
 	return Done
 }
@@ -490,6 +520,10 @@ func (t *Table) streamDeleteConsumer(s peer.Session, call peer.Call, value []byt
 		e := codec.AsError(mistake)
 		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
 		return Malformed
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Queue), "settings", strings.Join(given, " "))
 	}
 	t.Stream.DeleteConsumer(s, call, req, mistake)
 	return Done
@@ -530,6 +564,18 @@ func (t *Table) streamSetRetention(s peer.Session, call peer.Call, value []byte)
 		e := codec.AsError(mistake)
 		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
 		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		if req.HasMaxAge {
+			given = append(given, fmt.Sprint("MaxAge=", req.MaxAge))
+		}
+		if req.HasMaxBytes {
+			given = append(given, fmt.Sprint("MaxBytes=", req.MaxBytes))
+		}
+		if given != nil {
+			peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
+		}
 	}
 	t.Stream.SetRetention(s, call, target, req)
 	return Done

@@ -1681,8 +1681,8 @@ type StreamSeekConsumerOptions struct {
 }
 
 // SeekConsumer moves a consumer to the first record, the end, a time or a position, and returns its new position.
-// Existing jobs stay, and records that are read again make new jobs. It needs the same access as creating the
-// consumer. It fails with conn.unsupported if the broker lacks the capability stream_control.
+// Existing jobs stay, and records that are read again make new jobs. It needs read access to the streams and write
+// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
@@ -1936,7 +1936,7 @@ func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, erro
 
 // DefineOptions are the options of Define. Nil and the zero value mean the defaults.
 type DefineOptions struct {
-	// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+	// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue.
 	// The limit is 4096 bytes (route_bytes_max). The default is empty.
 	Queue string
 	// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once. The

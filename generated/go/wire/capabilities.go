@@ -285,3 +285,234 @@ var Permissions = []Permission{
 	{TypeScheduleDefine, "schedule.define", "schedule", AccessWrite, false},
 	{TypeScheduleDescribe, "schedule.describe", "schedule", AccessRead, true},
 }
+
+// Need is one access that a request needs.
+type Need struct {
+	Scheme       string
+	Level        AccessLevel
+	Of           string // what the routes are, such as the queue
+	Everything   bool   // for all routes of the scheme, not only for those that the request names
+	Optional     bool   // only if the request names a route of the scheme
+	With, Unless string // conditions such as replace; empty for none
+}
+
+// Action is a request with every access that it needs.
+type Action struct {
+	Type  MessageType
+	Names []string // of the SDK calls that need this access, first the request's own
+	Needs []Need
+}
+
+// Actions lists the requests of all domains.
+var Actions = []Action{
+	{TypeLeaseAcquire, []string{"lease.acquire"}, []Need{
+		{"lease", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeLeaseRenew, []string{"lease.extend"}, []Need{
+		{"lease", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeLeaseRelease, []string{"lease.release"}, []Need{
+		{"lease", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeLeaseQuery, []string{"lease.query"}, []Need{
+		{"lease", AccessRead, "the route", false, false, "", ""}}},
+	{TypeLeaseSubscribe, []string{"lease.subscribe", "lease.observe"}, []Need{
+		{"lease", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeLeaseUnsubscribe, []string{"lease.unsubscribe"}, []Need{
+		{"lease", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeLeaseList, []string{"lease.list", "lease.observe"}, []Need{
+		{"lease", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeNoticePublish, []string{"notice.publish"}, []Need{
+		{"notice", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeNoticeSubscribe, []string{"notice.subscribe"}, []Need{
+		{"notice", AccessRead, "the pattern", false, false, "", ""}}},
+	{TypeNoticeUnsubscribe, []string{"notice.unsubscribe"}, []Need{}},
+	{TypeNoticeUnsubscribeAll, []string{"notice.unsubscribe_all"}, []Need{}},
+	{TypeRPCSubscribeWorker, []string{"rpc.subscribe_worker", "rpc.serve"}, []Need{
+		{"rpc", AccessServe, "the pattern", false, false, "", ""}}},
+	{TypeRPCUnsubscribeWorker, []string{"rpc.unsubscribe_worker"}, []Need{
+		{"rpc", AccessServe, "the pattern", false, false, "", ""}}},
+	{TypeRPCCall, []string{"rpc.call"}, []Need{
+		{"rpc", AccessCall, "the route", false, false, "", ""}}},
+	{TypeKVBegin, []string{"kv.begin"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", "read_only"},
+		{"kv", AccessRead, "the keyspace", false, false, "read_only", ""}}},
+	{TypeKVCommit, []string{"kv.commit"}, []Need{}},
+	{TypeKVRollback, []string{"kv.rollback"}, []Need{}},
+	{TypeKVGet, []string{"kv.get"}, []Need{}},
+	{TypeKVPut, []string{"kv.put"}, []Need{}},
+	{TypeKVInsert, []string{"kv.insert"}, []Need{}},
+	{TypeKVDelete, []string{"kv.delete"}, []Need{}},
+	{TypeKVDeleteRange, []string{"kv.delete_range"}, []Need{}},
+	{TypeKVScan, []string{"kv.scan"}, []Need{}},
+	{TypeKVSubscribe, []string{"kv.subscribe"}, []Need{
+		{"kv", AccessRead, "the pattern", false, false, "", ""}}},
+	{TypeKVUnsubscribe, []string{"kv.unsubscribe"}, []Need{
+		{"kv", AccessRead, "the pattern", false, false, "", ""}}},
+	{TypeKVRead, []string{"kv.read", "kv.get", "kv.view"}, []Need{
+		{"kv", AccessRead, "the route", false, false, "", ""}}},
+	{TypeKVWrite, []string{"kv.write", "kv.put", "kv.insert", "kv.delete"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeKVBeginWait, []string{"kv.begin_wait", "kv.update", "kv.delete_range"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeKVChanges, []string{"kv.changes"}, []Need{
+		{"kv", AccessRead, "the route", false, false, "", ""}}},
+	{TypeKVGetMany, []string{"kv.get_many"}, []Need{
+		{"kv", AccessRead, "the route", false, false, "", ""}}},
+	{TypeKVIncrement, []string{"kv.increment"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeKVHold, []string{"kv.hold"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeKVExtend, []string{"kv.extend"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeKVRelease, []string{"kv.release"}, []Need{
+		{"kv", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueEnqueue, []string{"queue.send", "queue.submit"}, []Need{
+		{"queue", AccessSend, "the route", false, false, "", ""},
+		{"queue", AccessWrite, "the queue", false, false, "replace", ""}}},
+	{TypeQueueReserve, []string{"queue.receive"}, []Need{
+		{"queue", AccessConsume, "the selector", false, false, "", ""}}},
+	{TypeQueueExtend, []string{"queue.extend"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueComplete, []string{"queue.complete"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueSubscribe, []string{"queue.subscribe"}, []Need{
+		{"queue", AccessRead, "the pattern", false, false, "", ""}}},
+	{TypeQueueUnsubscribe, []string{"queue.unsubscribe"}, []Need{
+		{"queue", AccessRead, "the pattern", false, false, "", ""}}},
+	{TypeQueueEnqueueBatch, []string{"queue.send_many", "queue.submit_many", "queue.outbox"}, []Need{
+		{"queue", AccessSend, "the route", false, false, "", ""},
+		{"queue", AccessWrite, "the queue", false, false, "replace", ""}}},
+	{TypeQueueTake, []string{"queue.take", "queue.consume"}, []Need{
+		{"queue", AccessConsume, "the selector", false, false, "", ""}}},
+	{TypeQueueKeep, []string{"queue.keep"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueSettle, []string{"queue.settle"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueuePeek, []string{"queue.peek"}, []Need{
+		{"queue", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueRemove, []string{"queue.cancel"}, []Need{
+		{"queue", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueReadBody, []string{"queue.read_body"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueKeyLimits, []string{"queue.key_limits"}, []Need{
+		{"queue", AccessSend, "the route", false, false, "", ""}}},
+	{TypeQueueConfigure, []string{"queue.configure"}, []Need{
+		{"queue", AccessAll, "the route", false, false, "", ""}}},
+	{TypeQueueInfo, []string{"queue.info"}, []Need{
+		{"queue", AccessRead, "the route", false, false, "", ""}}},
+	{TypeQueuePurge, []string{"queue.purge"}, []Need{
+		{"queue", AccessAll, "the route", false, false, "", ""}}},
+	{TypeQueueGet, []string{"queue.get"}, []Need{
+		{"queue", AccessAwait, "the route", false, false, "", ""}}},
+	{TypeQueueWait, []string{"queue.wait"}, []Need{
+		{"queue", AccessAwait, "the route", false, false, "", ""}}},
+	{TypeQueueProgress, []string{"queue.progress"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeStreamBegin, []string{"stream.begin"}, []Need{
+		{"stream", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeStreamAppend, []string{"stream.append"}, []Need{}},
+	{TypeStreamCommit, []string{"stream.commit"}, []Need{}},
+	{TypeStreamRollback, []string{"stream.rollback"}, []Need{}},
+	{TypeStreamRead, []string{"stream.read"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeStreamLast, []string{"stream.last"}, []Need{
+		{"stream", AccessRead, "the route", false, false, "", ""}}},
+	{TypeStreamGetMetadata, []string{"stream.info"}, []Need{
+		{"stream", AccessRead, "the route", false, false, "", ""}}},
+	{TypeStreamSubscribe, []string{"stream.subscribe"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeStreamUnsubscribe, []string{"stream.unsubscribe"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeStreamAppendBatch, []string{"stream.append_batch", "stream.append"}, []Need{
+		{"stream", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeStreamFetch, []string{"stream.fetch", "stream.follow"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeStreamDelete, []string{"stream.delete"}, []Need{
+		{"stream", AccessAll, "the route", false, false, "", ""}}},
+	{TypeStreamBeginWait, []string{"stream.begin_wait"}, []Need{
+		{"stream", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeStreamLocate, []string{"stream.locate"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeStreamCreateConsumer, []string{"stream.create_consumer", "stream.consume"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""},
+		{"queue", AccessConsume, "the queue", false, false, "", ""},
+		{"queue", AccessSend, "the queue", false, false, "", "existing"}}},
+	{TypeStreamUpdateConsumer, []string{"stream.update_consumer"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""},
+		{"queue", AccessWrite, "the queue", false, false, "", ""}}},
+	{TypeStreamSeekConsumer, []string{"stream.seek_consumer"}, []Need{
+		{"queue", AccessWrite, "the queue", false, false, "", ""},
+		{"stream", AccessRead, "the consumer's streams", false, false, "", ""}}},
+	{TypeStreamDeleteConsumer, []string{"stream.delete_consumer"}, []Need{
+		{"queue", AccessWrite, "the queue", false, false, "", ""}}},
+	{TypeStreamConsumerInfo, []string{"stream.consumer_info"}, []Need{
+		{"queue", AccessRead, "the queue", false, false, "", ""}}},
+	{TypeStreamSetRetention, []string{"stream.set_retention"}, []Need{
+		{"stream", AccessAll, "the route", false, false, "", ""}}},
+	{TypeStreamWatchConsumer, []string{"stream.watch_consumer"}, []Need{
+		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeScheduleCreate, []string{"schedule.create"}, []Need{
+		{"schedule", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeScheduleCancel, []string{"schedule.cancel"}, []Need{
+		{"schedule", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeScheduleList, []string{"schedule.list_by_offset"}, []Need{
+		{"schedule", AccessRead, "the routes", true, false, "", ""}}},
+	{TypeScheduleSubscribe, []string{"schedule.subscribe"}, []Need{
+		{"schedule", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeScheduleUnsubscribe, []string{"schedule.unsubscribe"}, []Need{
+		{"schedule", AccessRead, "the selector", false, false, "", ""}}},
+	{TypeScheduleCreateBatch, []string{"schedule.create_many"}, []Need{
+		{"schedule", AccessWrite, "the routes", false, false, "", ""}}},
+	{TypeScheduleListV2, []string{"schedule.list"}, []Need{
+		{"schedule", AccessRead, "the routes", true, false, "", ""}}},
+	{TypeScheduleDefine, []string{"schedule.define"}, []Need{
+		{"schedule", AccessWrite, "the route", false, false, "", ""},
+		{"queue", AccessSend, "the queue", false, true, "", ""},
+		{"queue", AccessWrite, "the queue", false, true, "replace", ""}}},
+	{TypeScheduleDescribe, []string{"schedule.describe"}, []Need{
+		{"schedule", AccessRead, "the routes", true, false, "", ""}}},
+	{TypeCommitApply, []string{"commit.apply"}, []Need{
+		{"kv", AccessWrite, "a part's keyspace", false, true, "", "check"},
+		{"kv", AccessRead, "a part's keyspace", false, true, "check", ""},
+		{"stream", AccessWrite, "a part's stream", false, true, "", ""},
+		{"queue", AccessSend, "a part's queue", false, true, "", "complete"},
+		{"queue", AccessConsume, "a part's queue", false, true, "complete", ""},
+		{"queue", AccessWrite, "a part's queue", false, true, "replace", ""},
+		{"lease", AccessWrite, "the fence's lease", false, true, "", ""}}},
+	{TypeCommitSync, []string{"commit.sync"}, []Need{}},
+	{TypeAttachmentCreate, []string{"attachment.create"}, []Need{
+		{"kv", AccessWrite, "the payload's keyspace", false, true, "", ""},
+		{"queue", AccessSend, "the payload's queue", false, true, "", ""},
+		{"stream", AccessWrite, "the payload's stream", false, true, "", ""},
+		{"rpc", AccessExchange, "the payload's RPC route", false, true, "", ""}}},
+	{TypeAttachmentWrite, []string{"attachment.write"}, []Need{}},
+	{TypeAttachmentRead, []string{"attachment.read"}, []Need{}},
+	{TypeAttachmentDrop, []string{"attachment.drop"}, []Need{}},
+	{TypeAttachmentTicket, []string{"attachment.ticket"}, []Need{}},
+}
+
+// Audit is how the audit log records a request.
+type Audit struct {
+	Event     string
+	Operation string // as the SDKs call it, such as queue.cancel
+	Routine   bool   // a client gets one line a second for each route
+}
+
+// Audits lists the requests that can remove data or store something that outlives their session.
+var Audits = map[MessageType]Audit{
+	TypeKVDeleteRange:        {"deletion", "kv.delete_range", false},
+	TypeQueueEnqueue:         {"deletion", "queue.send", true},
+	TypeQueueEnqueueBatch:    {"deletion", "queue.send_many", true},
+	TypeQueueRemove:          {"deletion", "queue.cancel", false},
+	TypeQueueConfigure:       {"policy_change", "queue.configure", false},
+	TypeQueuePurge:           {"deletion", "queue.purge", false},
+	TypeStreamDelete:         {"deletion", "stream.delete", false},
+	TypeStreamCreateConsumer: {"definition", "stream.create_consumer", false},
+	TypeStreamUpdateConsumer: {"policy_change", "stream.update_consumer", false},
+	TypeStreamSeekConsumer:   {"policy_change", "stream.seek_consumer", false},
+	TypeStreamDeleteConsumer: {"deletion", "stream.delete_consumer", false},
+	TypeStreamSetRetention:   {"policy_change", "stream.set_retention", false},
+	TypeScheduleCreate:       {"definition", "schedule.create", false},
+	TypeScheduleCancel:       {"deletion", "schedule.cancel", false},
+	TypeScheduleCreateBatch:  {"definition", "schedule.create_many", false},
+	TypeScheduleDefine:       {"definition", "schedule.define", false},
+	TypeCommitApply:          {"deletion", "commit.apply", true},
+}

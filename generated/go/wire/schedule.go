@@ -1469,7 +1469,7 @@ type ScheduleDefineRequest struct {
 	// The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
 	// record_value_max bytes.
 	Payload []byte
-	// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue; at
+	// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue; at
 	// most route_bytes_max bytes, on the wire only with HasQueue.
 	Queue    string
 	HasQueue bool

@@ -543,7 +543,7 @@ var layoutScheduleDefineRequest = codec.Layout{
 			Name:     "queue",
 			Field:    &fieldScheduleDefineRequest_Queue,
 			Type:     codec.TypeString,
-			Doc:      "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.",
+			Doc:      "The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue.",
 			MaxBytes: bounds.RouteBytesMax,
 			Presence: codec.Flagged,
 		},

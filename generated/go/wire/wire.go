@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xbc578062d2bba99a
+	SpecFingerprint uint64 = 0x0f6b52fed2cfaefd
 	HelloVersion           = 1
 )
 

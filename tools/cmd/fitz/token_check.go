@@ -8,7 +8,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/input"
@@ -20,6 +19,9 @@ type checkTokenCmd struct {
 	Route  string `arg:"" help:"The route or selector."`
 	Token  string `arg:"" optional:"" help:"The token, or - to read it from standard input. By default the one that other commands present, or else standard input."`
 
+	On   []string `name:"on" sep:"none" placeholder:"ROUTE" help:"A further route or selector of the operation, such as the queue of a schedule or stream consumer; repeatable."`
+	With []string `name:"with" sep:"none" placeholder:"CONDITION" help:"A condition that holds, such as replace for a send, or existing for a stream consumer; repeatable."`
+
 	tokenSettings     `embed:""`
 	ProtectConnectors bool `name:"protect-connectors" help:"Check as a broker with this setting does."`
 }
@@ -27,7 +29,10 @@ type checkTokenCmd struct {
 // Help is the long help text.
 func (*checkTokenCmd) Help() string {
 	return `The exit code is 0 if the JWT permits the action, and 1 if not. No broker is asked. Without --secret-file only the
-permissions and the expiry are checked, not the signature or issuer. With auth: peer, permissions come from the principals table instead.`
+permissions and the expiry are checked, not the signature or issuer. With auth: peer, permissions come from the principals table instead.
+
+Every access that the operation needs is checked. The exit code is 2 if the answer depends on a route that --on must name.
+Standard error lists the access that an option, such as replace or a schedule's queue, would need and that the JWT may lack.`
 }
 
 // verdict is the report of token check.
@@ -36,11 +41,15 @@ type verdict struct {
 	By      string `json:"by,omitempty"`      // the permission that allows it
 	Missing string `json:"missing,omitempty"` // the narrowest permission that would
 	Refused string `json:"refused,omitempty"` // why a broker rejects the token
+
+	// An operation can need several permissions. These are the ones after the first.
+	AlsoBy      []string `json:"also_by,omitempty"`
+	AlsoMissing []string `json:"also_missing,omitempty"`
 }
 
 // Run prints whether a token permits an action.
 func (c *checkTokenCmd) Run(a *app) error {
-	level, target, err := c.needs()
+	question, err := c.question()
 	if err != nil {
 		return err
 	}
@@ -55,25 +64,30 @@ func (c *checkTokenCmd) Run(a *app) error {
 	if token.Refused == "" && token.expired {
 		token.Refused = string(auth.ReasonExpired)
 	}
-	config := auth.Config{ProtectConnectors: c.ProtectConnectors}
-	at := slices.IndexFunc(token.grants, func(g auth.Grant) bool {
-		return config.NewAccess(1, []auth.Grant{g}).Allows(level, target)
-	})
+	answer, err := auth.Config{ProtectConnectors: c.ProtectConnectors}.Check(token.grants, question)
+	if err != nil {
+		return usage("%w", err)
+	}
 	var v verdict
 	var line string
 	switch {
 	case token.Refused != "":
 		v.Refused = token.Refused
 		line = "denied: a broker rejects the token: " + v.Refused
-	case at < 0:
-		v.Missing = entryOf(target.Text(), []wire.AccessLevel{level})
-		line = "denied: it needs the permission " + v.Missing + ", or one that contains it"
-		if auth.NewAccess(1, token.grants).Allows(level, target) {
+	case len(answer.Missing) > 0:
+		v, line = denial(answer.Missing)
+		if unprotected, _ := (auth.Config{}).Check(token.grants, question); len(unprotected.Missing) == 0 { // the question is valid
 			line = "denied: with protect_connectors, only a permission that names the realm " + auth.ConnectorRealm + " writes there"
 		}
+	case !answer.Allowed():
+		return usage("%s also needs %s; name the route with --on", c.Action, accessOf(answer.Unnamed[0]))
 	default:
-		v.Allowed, v.By = true, entryOf(token.grants[at].Pattern(), token.grants[at].Levels())
-		line = "allowed by " + v.By
+		v, line = approval(answer.By)
+		for _, r := range answer.Otherwise {
+			if circumstance := circumstanceOf(r, question); circumstance != "" {
+				fmt.Fprintf(a.stderr, "not checked: %s, which %s adds\n", accessOf(r), circumstance)
+			}
+		}
 	}
 	if a.json {
 		err = a.printJSON(a.stdout, v)
@@ -98,50 +112,80 @@ func (c *checkTokenCmd) token(a *app) (string, error) {
 	return string(text), nil
 }
 
-// composite has the access of the SDKs' operations that consist of other requests. Errors name them.
-var composite = map[string]string{
-	"kv.get": "read", "kv.view": "read", "kv.put": "write", "kv.insert": "write", "kv.delete": "write", "kv.update": "write",
-	"lease.observe": "read", "queue.outbox": "send", "rpc.serve": "serve", "stream.append": "write",
+// question returns what the arguments ask.
+func (c *checkTokenCmd) question() (auth.Question, error) {
+	q := auth.Question{Action: c.Action, With: c.With}
+	for _, given := range append([]string{c.Route}, c.On...) {
+		text := input.Clean(given)
+		scheme, _, _ := strings.Cut(text, "://")
+		grammar := route.ByScheme[scheme]
+		if grammar == nil {
+			return q, usage("%q is not a route or selector such as queue://acme/jobs/mail", given)
+		}
+		target, err := grammar.ParseSelector(text)
+		if err != nil {
+			return q, usage("%w", err)
+		}
+		q.Targets = append(q.Targets, target)
+	}
+	if _, err := (auth.Config{}).Check(nil, q); err != nil { // before the JWT is read from standard input
+		return q, usage("%w", err)
+	}
+	return q, nil
 }
 
-// needs returns the access that the action needs, and the routes that one permission must cover.
-func (c *checkTokenCmd) needs() (wire.AccessLevel, pattern.Selector, error) {
-	text := input.Clean(c.Route)
-	scheme, _, _ := strings.Cut(text, "://")
-	grammar := route.ByScheme[scheme]
-	if grammar == nil {
-		return 0, pattern.Selector{}, usage("%q is not a route or selector such as queue://acme/jobs/mail", c.Route)
+// approval returns the report and the line for an action that grants allow.
+func approval(grants []auth.Grant) (verdict, string) {
+	var entries []string
+	for _, g := range grants {
+		entries = appendOnce(entries, entryOf(g.Pattern(), g.Levels()))
 	}
-	target, err := grammar.ParseSelector(text)
-	if err != nil {
-		return 0, target, usage("%w", err)
+	return verdict{Allowed: true, By: entries[0], AlsoBy: entries[1:]}, "allowed by " + strings.Join(entries, " and ")
+}
+
+// denial returns the report and the line for an action that lacks permissions.
+func denial(missing []auth.Requirement) (verdict, string) {
+	var entries []string
+	for _, r := range missing {
+		entries = appendOnce(entries, entryOf(r.Target.Text(), []wire.AccessLevel{r.Level}))
 	}
-	action := cmp.Or(composite[c.Action], c.Action)
-	var known []string
-	for _, p := range wire.Permissions {
-		switch {
-		case p.Scheme != scheme:
-		case action == p.Level.String():
-			return p.Level, target, nil
-		case p.Level.Within() != 0 && action == p.Level.Within().String():
-			return p.Level.Within(), target, nil
-		case action != p.Name && action != p.Type.String():
-			known = append(known, p.Level.String(), p.Name)
-		case p.Everything:
-			target, err = grammar.ParseGrant(scheme + "://**")
-			return p.Level, target, err
-		default:
-			return p.Level, target, nil
-		}
+	v := verdict{Missing: entries[0], AlsoMissing: entries[1:]}
+	if len(entries) == 1 {
+		return v, "denied: it needs the permission " + v.Missing + ", or one that contains it"
 	}
-	known = slices.Compact(slices.Sorted(slices.Values(known)))
-	return 0, target, usage("%q is no action on %s routes; use one of %s", c.Action, scheme, strings.Join(known, ", "))
+	return v, "denied: it needs the permissions " + strings.Join(entries, " and ") + ", or ones that contain them"
+}
+
+func appendOnce(entries []string, entry string) []string {
+	if slices.Contains(entries, entry) {
+		return entries
+	}
+	return append(entries, entry)
+}
+
+// accessOf describes a requirement without its routes, such as "#send on the queue".
+func accessOf(r auth.Requirement) string {
+	return entryOf("", []wire.AccessLevel{r.Level}) + " on " + r.Of
+}
+
+// circumstanceOf returns the flag that would make a requirement apply, or "" if the question has ruled it out.
+func circumstanceOf(r auth.Requirement, q auth.Question) string {
+	switch {
+	case slices.Contains(q.With, r.Unless):
+		return ""
+	case r.With != "" && !slices.Contains(q.With, r.With):
+		return "--with " + r.With
+	}
+	return "--on " + r.Scheme + "://..."
 }
 
 // entryOf returns the permission that grants levels on a pattern.
 func entryOf(pattern string, levels []wire.AccessLevel) string {
 	if slices.Contains(levels, wire.AccessAll) {
 		return pattern + "#*"
+	}
+	if levels[0] == wire.AccessExchange { // serve allows it too
+		return pattern + "#" + wire.AccessCall.String()
 	}
 	return fmt.Sprintf("%s#%v", pattern, levels[0])
 }

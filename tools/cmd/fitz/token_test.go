@@ -286,7 +286,7 @@ func TestTokenCheck(t *testing.T) {
 			t.Errorf("%s: %+v", line, got)
 		}
 	}
-	for line, want := range map[string]string{"send kv://r/a/k": "use one of kv.begin,", "send r/a/q": "not a route", "send queue://r": "queue"} {
+	for line, want := range map[string]string{"send kv://r/a/k": "kv.begin, kv.begin_wait,", "send r/a/q": "not a route", "send queue://r": "queue"} {
 		got := tokens(t, nil, token, append([]string{"check"}, strings.Fields(line)...)...)
 		if got.code != exitUsage || !strings.Contains(got.stderr, want) {
 			t.Errorf("%s: %+v", line, got)

@@ -244,6 +244,9 @@ pub const ADMIN_TOKENS_FILE_BYTES_MAX: u64 = 1048576;
 /// Audit lines in a second, per kind of event, identity and address.
 pub const AUDIT_SOURCE_EVENTS_MAX: u64 = 50;
 
+/// Routes in a second, per definitions or policy changes of one operation, identity and address.
+pub const AUDIT_SOURCE_ROUTES_MAX: u64 = 1024;
+
 /// Identities and addresses in a second, per kind of event and family.
 pub const AUDIT_SOURCES_MAX: u64 = 1024;
 

@@ -2461,8 +2461,8 @@ impl StreamSeekConsumerOptions {
 
 impl crate::StreamClient {
     /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
-    /// stay, and records that are read again make new jobs. It needs the same access as creating the consumer. It fails
-    /// with conn.unsupported if the broker lacks the capability stream_control.
+    /// stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
+    /// queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
     ///
     /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
     ///
@@ -2818,7 +2818,7 @@ pub struct DefineOptions {
 }
 
 impl DefineOptions {
-    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue.
     /// The limit is 4096 bytes (route_bytes_max). The default is empty.
     #[must_use]
     pub fn queue(mut self, queue: impl Into<String>) -> Self {

@@ -597,7 +597,7 @@ pub struct ScheduleDefineRequest {
     /// The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max; at most
     /// record_value_max bytes.
     pub payload: Vec<u8>,
-    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue;
     /// at most route_bytes_max bytes.
     pub queue: Option<String>,
     /// Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once.

@@ -243,6 +243,9 @@ export const adminTokensFileBytesMax = 1048576;
 /** Audit lines in a second, per kind of event, identity and address. */
 export const auditSourceEventsMax = 50;
 
+/** Routes in a second, per definitions or policy changes of one operation, identity and address. */
+export const auditSourceRoutesMax = 1024;
+
 /** Identities and addresses in a second, per kind of event and family. */
 export const auditSourcesMax = 1024;
 

@@ -551,7 +551,7 @@ export interface ScheduleDefineRequest {
    */
   readonly payload: Uint8Array;
   /**
-   * The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue; at
+   * The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue; at
    * most route_bytes_max bytes.
    */
   readonly queue?: string | undefined;

@@ -192,7 +192,7 @@ export function decodeScheduleInfo($r: Wire_ScheduleInfo): Required<ScheduleInfo
 /** The options of schedule.define. */
 export interface DefineOptions extends CallOptions {
   /**
-   * The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue. The
+   * The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue. The
    * limit is 4096 bytes (route_bytes_max). The default is empty.
    */
   readonly queue?: string | undefined;

@@ -373,8 +373,8 @@ export class StreamMethods {
 
   /**
    * Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
-   * stay, and records that are read again make new jobs. It needs the same access as creating the consumer. It fails
-   * with conn.unsupported if the broker lacks the capability stream_control.
+   * stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
+   * queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
    * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
    * stream.invalid_setting, stream.backend_error, storage.corrupt.
    * queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).

@@ -4,11 +4,12 @@ paths:
   health:
     path: /healthz
     open: true
+    tenant: toy
     doc: Alive.
     parameters: [{name: toy, type: string, required: true, example: a, doc: A toy.}]
     answers:
       - {status: 200, type: text, doc: Alive., example: "ok"}
-  reset: {path: /reset, guarded: true, changes: true, role: operator, scoped: true, body: A toy., doc: Begin anew., answers: [{status: 200, type: binary, doc: What was there., example: old}]}
+  reset: {path: /reset, guarded: true, changes: true, role: operator, scoped: true, audit: deletion, body: A toy., doc: Begin anew., answers: [{status: 200, type: binary, doc: What was there., example: old}]}
 refusals:
   - {status: 403, token: true, type: refusal, doc: Refused., example: {text: nay}}
 types:

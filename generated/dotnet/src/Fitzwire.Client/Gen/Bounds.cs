@@ -250,6 +250,9 @@ internal static class Bounds
     /// <summary>Audit lines in a second, per kind of event, identity and address.</summary>
     public const int AuditSourceEventsMax = 50;
 
+    /// <summary>Routes in a second, per definitions or policy changes of one operation, identity and address.</summary>
+    public const int AuditSourceRoutesMax = 1024;
+
     /// <summary>Identities and addresses in a second, per kind of event and family.</summary>
     public const int AuditSourcesMax = 1024;
 

@@ -1673,8 +1673,8 @@ public partial class StreamClient
 {
     /// <summary>
     /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
-    /// stay, and records that are read again make new jobs. It needs the same access as creating the consumer. It fails
-    /// with conn.unsupported if the broker lacks the capability stream_control.
+    /// stay, and records that are read again make new jobs. It needs read access to the streams and write access to the
+    /// queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
     /// </summary>
@@ -1996,7 +1996,7 @@ public partial class ScheduleClient
 public sealed record DefineOptions
 {
     /// <summary>
-    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue.
     /// The limit is 4096 bytes (route_bytes_max). The default is empty.
     /// </summary>
     public string Queue { get; init; } = "";

@@ -705,7 +705,7 @@ internal sealed record ScheduleDefineRequest
     public required byte[] Payload { get; init; }
 
     /// <summary>
-    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
+    /// The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue;
     /// at most route_bytes_max bytes.
     /// </summary>
     public string? Queue { get; init; }

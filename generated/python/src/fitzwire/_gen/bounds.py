@@ -248,6 +248,9 @@ ADMIN_TOKENS_FILE_BYTES_MAX: Final = 1048576
 AUDIT_SOURCE_EVENTS_MAX: Final = 50
 """Audit lines in a second, per kind of event, identity and address."""
 
+AUDIT_SOURCE_ROUTES_MAX: Final = 1024
+"""Routes in a second, per definitions or policy changes of one operation, identity and address."""
+
 AUDIT_SOURCES_MAX: Final = 1024
 """Identities and addresses in a second, per kind of event and family."""
 

@@ -576,8 +576,8 @@ class ScheduleDefineRequest:
     record_value_max bytes.
     """
     queue: str | None = None
-    """The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue;
-    at most route_bytes_max bytes.
+    """The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to that queue; at
+    most route_bytes_max bytes.
     """
     missed: ScheduleMissedPolicy | None = None
     """Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."""

@@ -65,7 +65,7 @@ class BlockingScheduleMethods(Domain):
         (schedule_cron_bytes_max).
         payload: The body of every occurrence. Together with route, cron and queue it must fit
         schedule_entry_bytes_max. The limit is 65535 bytes (record_value_max).
-        queue: The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to
+        queue: The queue that gets a job for each occurrence, instead of the subscribers. It needs send access to
         that queue. The limit is 4096 bytes (route_bytes_max). The default is empty.
         missed: Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is
         once. The default is unset.

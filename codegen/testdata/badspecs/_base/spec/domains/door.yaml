@@ -99,12 +99,14 @@ operations:
     answered_by: echo
     errors: [DOOR_BAD, DOOR_DENIED, DOOR_FULL]
     envelope: carried
+    audit: none
   peek:
     message: 219
     method: {result: door_view, comparable: false, omits: [glare]}
     other_methods: {is_lit: {returns: lit}, stare: {result: door_sight, needs: marks}}
     doc: Look through.
-    access: {as: exact, on: route, level: read}
+    access: {as: exact, on: route, level: read, unless: ajar, calls: [glance], also: [{level: write, scheme: door, of: the latch, optional: true, with: lamp, unless: ajar}]}
+    audit: {event: policy_change, route: route, shows: {for: pause}, only_with_settings: true}
     request: [{name: route, type: route, doc: Through which., bound: route_max}, {name: pause, type: u32, unit: s, presence: flag, doc: How long.}, {name: pause_fraction, type: u32, unit: ms, fraction_of: pause, presence: flag, doc: And more.}]
     reply: [{name: lit, type: bool, doc: Whether there is light.}, {name: glare, type: bool, needs: marks, presence: tail_flag, doc: Whether too much.}]
     envelope: coded
@@ -112,6 +114,7 @@ operations:
   linger:
     message: 218
     doc: Wait for a visitor.
+    audit: {event: deletion, when: if one comes, routine: true}
     access: {level: session}
     checked_by_handler: true
     parks: true
