@@ -3816,6 +3816,30 @@
     put: |-
       w.total < w.limit || fault("queue.rate-exceeded-after-idle-time")
 
+- id: queue.slot-freed-unasked
+  side: broker
+  breaks: [Q-86]
+  what: frees the slot of a connected worker without force
+  killed_by: [CONTROL-STALLS]
+  edits:
+  - file: broker/queue/remove.go
+    find: |-
+      req.FreeSlot && j.Unattended()
+    put: |-
+      req.FreeSlot && (j.Unattended() || fault("queue.slot-freed-unasked"))
+
+- id: queue.blocked-jobs-have-no-age
+  side: broker
+  breaks: [Q-85]
+  what: leaves blocked jobs out of the oldest age
+  killed_by: [CONTROL-STALLS]
+  edits:
+  - file: broker/queue/stalls.go
+    find: |-
+      dueMs = min(dueMs, j.DueMs)
+    put: |-
+      if !fault("queue.blocked-jobs-have-no-age") { dueMs = min(dueMs, j.DueMs) }
+
 - id: queue.bucket-full-at-start
   side: broker
   breaks: [Q-62]

@@ -387,6 +387,7 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: free_slots, type: string, example: "false", doc: "If true, also removes reserved messages whose session has ended, and frees their slots and those of cancelled jobs at once, even if their handlers may still run."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -578,6 +579,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: free_slots, type: string, example: "false", doc: "If true, also frees the groups, unique keys and concurrency slots of reserved and cancelled jobs at once, even if their handlers may still run."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -998,8 +1000,8 @@ types:
       - {name: delayed, type: u64, doc: "Messages that are still delayed."}
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
-      - {name: oldest_seconds, type: seconds, doc: "How long its oldest ready message has been ready."}
-      - {name: consumers, type: u64, doc: "Sessions that wait for one of its messages or have reserved one."}
+      - {name: oldest_seconds, type: seconds, doc: "How long its oldest ready or blocked message has been due."}
+      - {name: consumers, type: u64, doc: "Sessions that wait for one of its messages, have reserved one, or are busy with a wildcard that matches it."}
       - {name: sent, type: u64, doc: "Messages that it has accepted. The count restarts with the broker, and when the queue expires after queue_idle_secs."}
       - {name: removed, type: u64, doc: "Messages that were completed, cancelled, dropped or purged, counted like sent."}
       - {name: failing, type: bool, doc: "Whether its last five attempts or more have all failed. It ends when a job is completed, when no job with a failed attempt is left, or with a restart of the broker."}
@@ -1008,6 +1010,17 @@ types:
       - {name: gate, type: string, optional: true, values: [paused, concurrency, rate, failover], doc: "What keeps it from delivering now."}
       - {name: policy, type: queue_policy, optional: true, doc: "Its settings, if it has any."}
       - {name: held_seconds, type: seconds, optional: true, doc: "The longest time for which a group with a blocked message has waited for its first."}
+      - {name: stall, type: string, optional: true, values: [paused, failover, cancelled_job, lost_session, no_worker, stranded, group, unique_key, concurrency, rate, priority, backlog], doc: "Why messages have waited for queue_stall_ms or longer. Of several causes it is the first in this list."}
+      - {name: stall_message, type: string, optional: true, doc: "A human-readable description of every such cause. It names no group or unique key."}
+      - {name: held_slots, type: u64, optional: true, doc: "Reservations that last although their job was cancelled or their session has ended."}
+      - {name: held_slot, type: held_slot, optional: true, doc: "The one that has lasted longest."}
+  held_slot:
+    doc: "A reservation that lasts although its job was cancelled or its worker's session has ended."
+    fields:
+      - {name: id, type: string, doc: "The ID of the job, in decimal digits."}
+      - {name: cancelled, type: bool, doc: "Whether the job was cancelled."}
+      - {name: seconds, type: seconds, doc: "How long that has lasted, at most since the broker's start."}
+      - {name: expires_in_seconds, type: seconds, doc: "How long the reservation still lasts."}
   queue_policy:
     doc: The settings of a queue. An absent one has its default.
     fields:
@@ -1138,6 +1151,7 @@ types:
       - {name: count, type: u64, doc: "Messages or records."}
       - {name: bytes, type: u64, doc: "Their bytes."}
       - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because an unfinished job has their unique key."}
+      - {name: freed, type: u64, optional: true, doc: "With free_slots, the cancelled jobs whose slots were freed. They are not part of count."}
   storage:
     doc: State of the store.
     fields:
@@ -1339,7 +1353,7 @@ types:
     doc: Something that needs attention.
     fields:
       - {name: severity, type: string, values: [warning, critical], doc: "critical if requests are being rejected or data is at risk."}
-      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs, stranded_jobs, unread_records, stopped_consumers], doc: "What it concerns."}
+      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs, stranded_jobs, stalled_jobs, unread_records, stopped_consumers], doc: "What it concerns."}
       - {name: message, type: string, doc: "A human-readable description."}
   limit_use:
     doc: The use of one limit.

@@ -850,6 +850,10 @@ bounds:
     {default: 31536000000, unit: "ms", scope: "keep_finished, keep_dead and the expires_after of a schedule", chosen_by: peer, reaction: refuse,
      beyond: "the request's error for a bad value",
      because: "only that request needs to fail"}
+  queue_stall_ms:
+    {default: 300000, unit: "ms", scope: "wait of a ready or blocked job", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "INFO, the overview and the metrics name the cause (Q-85)",
+     because: "Only an operator knows how long a backlog is normal."}
   queue_records_max:
     {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the oldest of the queue with the most are deleted, counted and logged",

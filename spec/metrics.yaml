@@ -121,13 +121,14 @@ metrics:
     - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, blocked, reserved or dead."}
     - {name: fitz_queue_ready_with_files, type: gauge, labels: [kind], doc: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}
     - {name: fitz_queue_parked, type: gauge, doc: "RESERVE and TAKE requests that wait for a message."}
-    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue that is not paused has been ready."}
+    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready or blocked message of any queue that is not paused has been due."}
     - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
     - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE and TAKE."}
     - {name: fitz_queue_settled_total, type: counter, labels: [outcome], doc: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}
     - {name: fitz_queue_lost_total, type: counter, doc: "Reservations lost with their worker: its session ended, or a consumer let them expire."}
     - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}
     - {name: fitz_queue_failing, type: gauge, doc: "Queues whose last five attempts or more have all failed."}
+    - {name: fitz_queue_stalled, type: gauge, labels: [cause], doc: "Queues with jobs that have waited for queue_stall_ms, by cause paused, failover, cancelled_job, lost_session, no_worker, stranded, group, unique_key, concurrency, rate, priority or backlog."}
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
     - {name: fitz_queue_unique_total, type: counter, labels: [outcome], doc: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}
     - {name: fitz_queue_paused, type: gauge, doc: "Queues that are paused."}
@@ -137,8 +138,8 @@ metrics:
     - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
     - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}
     - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead. Blocked ones count as delayed."}
-    - {name: fitz_queue_route_oldest_seconds, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "How long the oldest ready message of a selected queue has been ready."}
-    - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue or have reserved one."}
+    - {name: fitz_queue_route_oldest_seconds, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "How long the oldest ready or blocked message of a selected queue has been due."}
+    - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue, have reserved one, or are busy with a wildcard that matches it."}
     - {name: fitz_queue_route_sent_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages that a selected queue has accepted."}
     - {name: fitz_queue_route_removed_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages of a selected queue that were completed, cancelled, dropped or purged."}
     - {name: fitz_queue_routes_omitted, type: gauge, doc: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}

@@ -51,7 +51,7 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
 		settings.AdminPathDeadRetry:   o.change(o.RetryDead.run),
 		settings.AdminPathDeadDrop:    o.change(o.DropDead.run),
-		settings.AdminPathQueueCancel: o.change(o.Cancel.run),
+		settings.AdminPathQueueCancel: o.change(o.cancel),
 		settings.AdminPathQueuePurge:  o.change(o.purge),
 		settings.AdminPathStreamDrop:  o.change(o.dropRecords),
 
@@ -95,10 +95,20 @@ func (change DeadChange) run(ctx context.Context, family uint32, q *parameters) 
 	return change(ctx, family, queue, func(id uint64) bool { return all || ids[id] })
 }
 
+func (d Data) cancel(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
+	if q.flag("free_slots") {
+		return d.Jobs.CancelAndFree.run(ctx, family, q)
+	}
+	return d.Cancel.run(ctx, family, q)
+}
+
 func (d Data) purge(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
-	queue := q.route("route", &route.Queue)
+	queue, freeSlots := q.route("route", &route.Queue), q.flag("free_slots")
 	if q.wrong != nil {
 		return adminapi.Changed{}, q.wrong
+	}
+	if freeSlots {
+		return d.Jobs.PurgeAndFree(ctx, family, queue)
 	}
 	return d.Purge(ctx, family, queue)
 }

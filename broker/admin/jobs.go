@@ -24,6 +24,9 @@ type JobControl struct {
 	// Finished yields the records with an ID below before, highest first.
 	Finished func(ctx context.Context, family uint32, queue pattern.Route, before uint64,
 		yield func(adminapi.QueueJob) bool) error
+	// CancelAndFree and PurgeAndFree replace Data.Cancel and Data.Purge for requests with free_slots.
+	CancelAndFree DeadChange
+	PurgeAndFree  func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
 }
 
 // InvalidPolicy marks an error of SetPolicy as the caller's, so that it is answered with 400.

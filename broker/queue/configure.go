@@ -156,5 +156,6 @@ func info(f *family, path string) *wire.QueueInfoReply {
 		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
 		break
 	}
+	addStalls(reply, f, q)
 	return reply
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -103,11 +102,12 @@ func (h holders) describe(f *family, q *backlog.Queue) (item adminapi.Queue, wal
 		count(w)
 	}
 	f.workers.ParkedFor(q.Route, count)
+	walked += f.workers.BusyFor(q.Route, func(w *matching.Worker) { workers[w] = true })
 	stats, p := q.Stats(), q.Policy()
 	item = adminapi.Queue{
 		Route: q.Route.Text(), Ready: q.Count(backlog.Ready), Delayed: q.Count(backlog.Delayed), Dead: q.Count(backlog.Dead),
 		Blocked: q.Count(backlog.Blocked), Reserved: stats.Jobs.Inflight(), Sent: stats.Sent, Removed: stats.Removed,
-		Failing: q.Failing(), Groups: q.Groups(), Consumers: uint64(len(workers)), OldestSeconds: oldestSeconds(q, f.Clock.Wall()),
+		Failing: q.Failing(), Groups: q.Groups(), Consumers: uint64(len(workers)), OldestSeconds: oldestAge(q, f.Clock.Wall()).Seconds(),
 	}
 	item.Policy = adminapi.QueuePolicy{
 		Paused: p.Paused, Concurrency: p.Concurrency, Rate: p.Rate, RatePeriodMs: p.RatePeriod, Burst: p.Burst,
@@ -121,19 +121,8 @@ func (h holders) describe(f *family, q *backlog.Queue) (item adminapi.Queue, wal
 		item.HeldSeconds = g.For.Seconds()
 		break
 	}
+	walked += describeStalls(&item, f, q)
 	return item, walked
-}
-
-// oldestSeconds returns the largest age of a queue's next ready jobs.
-func oldestSeconds(q *backlog.Queue, now time.Time) (age float64) {
-	for p := range domain.Payloads {
-		if l := q.Lane(p); l != nil {
-			for j := range l.Heads { // so that a starved priority shows
-				age = max(age, float64(now.UnixMilli()-j.LastDueMs())/1000)
-			}
-		}
-	}
-	return age
 }
 
 // HeldGroups returns at most limit groups of a queue that have a blocked job, first the one that

@@ -56,14 +56,15 @@ func (d *Domain) Sample() {
 	m.ReadyWithFiles.WithLabelValues(payloadLabels[domain.Attachment]).Set(float64(attachments))
 	var oldest float64
 	now := d.Clock.Wall()
-	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Jobs[backlog.Ready] > 0 }) {
+	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked] > 0 }) {
 		eachQueue(d, f.Number, func(q *backlog.Queue) {
 			if !q.Policy().Paused {
-				oldest = max(oldest, oldestSeconds(q, now))
+				oldest = max(oldest, oldestAge(q, now).Seconds())
 			}
 		})
 	}
 	m.OldestSeconds.Set(oldest)
+	sampleStalls(d)
 }
 
 // payloadLabels name the kinds of files in the log and in metrics.

@@ -18,31 +18,44 @@ import (
 
 // operation is what an operator does to jobs of a queue.
 type operation struct {
-	table  func(*backlog.Queue) *backlog.Jobs
-	chosen func(id uint64) bool
-	to     backlog.State // ready or gone; or completing, which cancels those that wait
+	table     func(*backlog.Queue) *backlog.Jobs
+	chosen    func(id uint64) bool
+	to        backlog.State // ready or gone; or completing, which cancels those that wait
+	freeSlots bool          // it leaves no stub, and removes stubs
 }
 
 // Retry makes the chosen dead letters of a queue ready again.
 func (d *Domain) Retry(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{(*backlog.Queue).DeadLetters, chosen, backlog.Ready})
+	return d.change(ctx, number, r, operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Ready})
 }
 
 // DropDead removes them.
 func (d *Domain) DropDead(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{(*backlog.Queue).DeadLetters, chosen, backlog.Gone})
+	return d.change(ctx, number, r, operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Gone})
 }
 
-var purge = operation{(*backlog.Queue).Jobs, func(uint64) bool { return true }, backlog.Gone}
+func purging(freeSlots bool) operation {
+	all := func(uint64) bool { return true }
+	return operation{table: (*backlog.Queue).Jobs, chosen: all, to: backlog.Gone, freeSlots: freeSlots}
+}
 
 // PurgeAll is Purge for the admin interface.
 func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
+	return purgeAll(ctx, d, number, r, false)
+}
+
+// PurgeAndFree is PurgeAll that leaves no slot held.
+func PurgeAndFree(ctx context.Context, d *Domain, number uint32, r pattern.Route) (adminapi.Changed, error) {
+	return purgeAll(ctx, d, number, r, true)
+}
+
+func purgeAll(ctx context.Context, d *Domain, number uint32, r pattern.Route, freeSlots bool) (adminapi.Changed, error) {
 	d.Look(number, func(f *family) { f.endings.Forget(r.Path()) })
-	total, err := d.change(ctx, number, r, purge)
+	total, err := d.change(ctx, number, r, purging(freeSlots))
 	b := d.Find(number)
 	if err != nil || b == nil {
 		return total, err
@@ -61,12 +74,16 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
+		if req.FinishedOnly && req.FreeSlots {
+			f.ReplyError(s, call, wire.CodeQueueBadRequest, "free_slots cannot be combined with finished_only")
+			return
+		}
 		path, request := r.Clone().Path(), f.Hold(s, call)
 		f.endings.Forget(path)
 		if req.FinishedOnly {
 			f.sweeper.Purge(path, func(count uint64, err error) { answerPurge(f, request, count, err) })
 		} else {
-			(&walk{operation: purge, path: path}).purge(f, 0, request)
+			(&walk{operation: purging(req.FreeSlots), path: path}).purge(f, 0, request)
 		}
 	})
 }
@@ -96,12 +113,24 @@ func answerPurge(f *family, request *domain.Pending, count uint64, err error) {
 func (d *Domain) CancelWaiting(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{(*backlog.Queue).Jobs, chosen, backlog.Completing})
+	return d.change(ctx, number, r, operation{table: (*backlog.Queue).Jobs, chosen: chosen, to: backlog.Completing})
+}
+
+// CancelAndFree is CancelWaiting that also removes the chosen jobs whose worker's session has ended,
+// and frees their slots and those of the chosen jobs that are already cancelled.
+func CancelAndFree(
+	ctx context.Context, d *Domain, number uint32, r pattern.Route, chosen func(id uint64) bool,
+) (adminapi.Changed, error) {
+	o := operation{table: (*backlog.Queue).Jobs, chosen: chosen, to: backlog.Completing, freeSlots: true}
+	return d.change(ctx, number, r, o)
 }
 
 // appliesTo reports whether the operation changes a job.
 func (o operation) appliesTo(j *backlog.Job) bool {
-	if o.to == backlog.Completing && !j.State().Waits() {
+	if o.freeSlots && j.State() == backlog.Stub {
+		return o.chosen(j.ID)
+	}
+	if o.to == backlog.Completing && !j.State().Waits() && !(o.freeSlots && j.Unattended()) {
 		return false
 	}
 	return j.State() != backlog.Storing && !j.Erased() && o.chosen(j.ID)
@@ -122,7 +151,7 @@ func (d *Domain) change(
 			return false
 		}
 		total.Count, total.Bytes = total.Count+slice.Count, total.Bytes+slice.Bytes
-		total.Skipped += slice.Skipped
+		total.Skipped, total.Freed = total.Skipped+slice.Skipped, total.Freed+slice.Freed
 		return true
 	}
 	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) ([]adminapi.Changed, bool) {
@@ -191,7 +220,10 @@ func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
 		slice = w.revive(f, slice)
 		changed.Skipped = uint64(chosen - len(slice))
 	default:
-		discard(f, slice, w.to == backlog.Completing)
+		cancelled := func(j *backlog.Job) bool { return j.State() == backlog.Stub }
+		stubs := slices.DeleteFunc(slices.Clone(slice), func(j *backlog.Job) bool { return !cancelled(j) })
+		slice, changed.Freed = slices.DeleteFunc(slice, cancelled), uint64(len(stubs))
+		discard(f, slice, stubs, w.operation)
 	}
 	for _, j := range slice {
 		changed.Count, changed.Bytes = changed.Count+1, changed.Bytes+j.BodySize()
@@ -226,16 +258,20 @@ func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
 	return slice
 }
 
-// discard removes jobs. A cancelled one leaves a record, and is hidden at once, so that no
+// discard removes jobs and stubs. A cancelled one leaves a record, and is hidden at once, so that no
 // worker starts a job that counts as cancelled. So is one that holds up or is awaited by others.
 // The rest are what they were until the fsync (ST-04).
-func discard(f *family, slice []*backlog.Job, cancel bool) {
-	var batch store.Batch
-	var hidden []removal
+func discard(f *family, slice, stubs []*backlog.Job, o operation) {
+	var freed settlements
+	for _, j := range stubs {
+		freed.removeStub(f, j)
+	}
+	batch, hidden, cancel := freed.batch, freed.removed, o.to == backlog.Completing
 	var shown []*backlog.Job
 	for _, j := range slice {
 		if cancel || j.Exclusive() || f.waiters.await(j) {
-			hidden = append(hidden, remove(f, &batch, j, ending{state: wire.QueueJobStateCancelled, forget: !cancel}))
+			e := ending{state: wire.QueueJobStateCancelled, forget: !cancel, freeSlot: o.freeSlots}
+			hidden = append(hidden, remove(f, &batch, j, e))
 		} else {
 			noteEnding(f, j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false)
 			j.Erase(&batch, false)

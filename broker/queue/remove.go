@@ -30,10 +30,16 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
+		if j := f.jobs.Find(r, req.MessageID); req.FreeSlot && j != nil && j.State() == backlog.Stub {
+			request := f.Hold(s, call)
+			endStub(f, j, j.Token())
+			f.Submit(nil, domain.Ms(f.Limits.QueueLossWindowMs), func() { request.Reply(domain.Success) })
+			return
+		}
 		switch j := f.present(s, call, r, req.MessageID); {
 		case j == nil:
-		case j.State().Waits(), req.Force && j.State() != backlog.Dead:
-			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled})
+		case j.State().Waits(), req.Force && j.State() != backlog.Dead, req.FreeSlot && j.Unattended():
+			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled, freeSlot: req.FreeSlot})
 		case j.State() == backlog.Dead:
 			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
 		default:
@@ -62,6 +68,7 @@ type ending struct {
 	state    wire.QueueJobState // completed or cancelled
 	byHolder bool               // it is the outcome of the current reservation
 	forget   bool               // no record is kept
+	freeSlot bool               // it leaves no stub
 	result   []byte
 	noRoom   bool // for the result
 }
@@ -87,7 +94,7 @@ func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
 	}
 	noteEnding(f, j, &e, keepMs > 0)
 	x.recalled = j.State() == backlog.Reserved && !e.byHolder && !x.completed
-	leavesStub := j.State() == backlog.Reserved && !e.byHolder && j.Exclusive()
+	leavesStub := j.State() == backlog.Reserved && !e.byHolder && !e.freeSlot && j.Exclusive()
 	j.Erase(batch, x.record != nil && x.record.ReasonBytes > 0)
 	if keepMs > 0 {
 		x.record.Save(batch, f.Number, j.Queue.Route.Path())

@@ -351,6 +351,35 @@ groups:
             Its consumers are gone or too few, or it fails again and again. /v1/queues?family=N&selector=queue://** has the age for each queue; queue_attempts_max sets
             failing messages aside. fitz queue info shows whether a limit holds it back. Paused queues are left out.
 
+      - alert: FitzQueueGroupStuck
+        expr: fitz_queue_stalled{cause=~"group|unique_key"} > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Jobs are stuck behind an earlier one at {{ $labels.instance }}"
+          description: >-
+            The first job of a group or unique key fails or does not finish. fitz overview names the queue and the job,
+            and fitz queue get shows its error. Fix or cancel it, or set max_attempts.
+
+      - alert: FitzQueueWithoutWorker
+        expr: fitz_queue_stalled{cause=~"no_worker|stranded"} > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Ready jobs have no worker at {{ $labels.instance }}"
+          description: >-
+            No consumer is connected, or none can take their large bodies or attachments. fitz overview names the queue.
+
+      - alert: FitzQueueSlotHeld
+        expr: fitz_queue_stalled{cause=~"cancelled_job|lost_session"} > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A cancelled job or a lost worker holds a slot at {{ $labels.instance }}"
+          description: >-
+            It stays held until the reservation expires. fitz overview names the job. If its worker is dead,
+            fitz queue cancel --free-slot removes the job and frees the slot.
+
       - alert: FitzQueuePaused
         expr: fitz_queue_paused > 0
         for: 6h

@@ -281,6 +281,30 @@ tests:
         eval_time: 22m
         exp_samples: []
 
+  - name: a lasting stall is reported by its cause, and a rate limit is not
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="group"}', values: 1x10 0x20}
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="no_worker"}', values: 0x10 1x9 0x10}
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="cancelled_job"}', values: 0x20 1x9}
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="rate"}', values: 1x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="FitzQueueGroupStuck"}', value: 1}
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="FitzQueueWithoutWorker"}', value: 1}
+      - expr: *firing
+        eval_time: 29m
+        exp_samples:
+          - {labels: '{alertname="FitzQueueSlotHeld"}', value: 1}
+
   - name: a pause is reported only when it lasts, and evicted records at once
     interval: 1m
     input_series:

@@ -242,6 +242,20 @@ names["queue.gate"] = {
   [3] = "rate",
   [4] = "failover",
 }
+names["queue.stall_cause"] = {
+  [0] = "paused",
+  [1] = "failover",
+  [2] = "cancelled_job",
+  [3] = "lost_session",
+  [4] = "no_worker",
+  [5] = "stranded",
+  [6] = "group",
+  [7] = "unique_key",
+  [8] = "concurrency",
+  [9] = "rate",
+  [10] = "priority",
+  [11] = "backlog",
+}
 names["stream.consumer_order"] = {
   [0] = "stream",
   [1] = "none",
@@ -1177,6 +1191,26 @@ layouts["queue.job_record"] = {
   {name = "result_dropped", kind = "bool",
     doc = "Whether it had a result that is gone: storage was full, or it has no record and ended too long before the wait."},
 }
+layouts["queue.stall"] = {
+  {name = "cause", kind = "number", size = 1, names = "queue.stall_cause", closed = true,
+    doc = "Why they wait."},
+  {name = "waited", kind = "number", size = 8, unit = "ms",
+    doc = "How long they have waited."},
+  {name = "held_by", kind = "number", size = 8,
+    doc = "The ID of the job that they wait for, or 0 if there is none."},
+  {name = "key", kind = "string",
+    doc = "The group or unique key that they share with that job, or empty."},
+}
+layouts["queue.held_slot"] = {
+  {name = "id", kind = "number", size = 8,
+    doc = "The ID of the job. Cancelling it with free_slot ends the reservation."},
+  {name = "cancelled", kind = "bool",
+    doc = "Whether the job was cancelled."},
+  {name = "held_for", kind = "number", size = 8, unit = "ms",
+    doc = "How long that has lasted, at most since the broker's start."},
+  {name = "expires_in", kind = "number", size = 8, unit = "ms",
+    doc = "How long the reservation still lasts."},
+}
 layouts["queue.entry_job_control"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -1440,6 +1474,8 @@ layouts["queue.remove.request"] = {
     doc = "The ID that sending returned."},
   {name = "force", kind = "bool", presence = "tail_flag",
     doc = "Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says so."},
+  {name = "free_slot", kind = "bool", presence = "tail_flag",
+    doc = "Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies to a job that is already cancelled, and without force to one whose worker's session has ended."},
 }
 layouts["queue.remove.reply"] = {
 }
@@ -1522,12 +1558,24 @@ layouts["queue.info.reply"] = {
     doc = "The ID of the first job of that group."},
   {name = "held_for", kind = "number", size = 8, unit = "ms", presence = "flag",
     doc = "How long that has lasted, at most since the broker's start."},
+  {name = "oldest", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long its oldest ready or blocked job has been due, if it has one."},
+  {name = "ready_stall", kind = "struct", of = "queue.stall", presence = "tail_flag",
+    doc = "Why ready jobs have waited for queue_stall_ms, if they have."},
+  {name = "blocked_stall", kind = "struct", of = "queue.stall", presence = "tail_flag",
+    doc = "Why blocked jobs have waited that long, unless ready_stall explains it."},
+  {name = "held_slots", kind = "number", size = 8, presence = "tail_flag",
+    doc = "How many reservations last although their job was cancelled or their session has ended, if any."},
+  {name = "held_slot", kind = "struct", of = "queue.held_slot", presence = "tail_flag",
+    doc = "The one that has lasted longest."},
 }
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
   {name = "finished_only", kind = "bool", presence = "flag",
     doc = "Remove only the records of finished jobs, and return their number."},
+  {name = "free_slots", kind = "bool", presence = "tail_flag",
+    doc = "Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their handlers may still run."},
 }
 layouts["queue.purge.reply"] = {
   {name = "count", kind = "number", size = 8,

@@ -38,6 +38,7 @@ func (in *instance) admin(d *host.Door) http.Handler {
 		Cancel: in.queue.CancelWaiting, Consumers: in.consumer.Consumers,
 		Jobs: admin.JobControl{
 			SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished,
+			CancelAndFree: in.cancelAndFree, PurgeAndFree: in.purgeAndFree,
 		},
 	}
 	return in.adminHandler(o)
@@ -85,6 +86,16 @@ func (in *instance) setPolicy(
 		return admin.InvalidPolicy(err)
 	}
 	return err
+}
+
+func (in *instance) cancelAndFree(
+	ctx context.Context, family uint32, r pattern.Route, chosen func(id uint64) bool,
+) (adminapi.Changed, error) {
+	return queue.CancelAndFree(ctx, in.queue, family, r, chosen)
+}
+
+func (in *instance) purgeAndFree(ctx context.Context, family uint32, r pattern.Route) (adminapi.Changed, error) {
+	return queue.PurgeAndFree(ctx, in.queue, family, r)
 }
 
 // heldGroups fails while the store is not open, because its queues would look empty.

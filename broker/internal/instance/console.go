@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/internal/overview"
+	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -28,7 +29,7 @@ func (in *instance) overview() adminapi.Overview {
 		Status: in.Status(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
 		Rejected:        in.host.Files.Rejections(),
 		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
-		Stranded: in.queue.StrandedQueues(),
+		Stranded: in.queue.StrandedQueues(), Stalled: queue.StalledQueues(in.queue),
 		Usage: func(family uint32, use func(name string, used, limit int64)) {
 			for _, d := range in.inspected() {
 				d.Usage(family, use)

@@ -39,6 +39,7 @@ type Facts struct {
 	WithDeadLetters        []uint32 // families
 	Failing                []queue.Failing
 	Stranded               []queue.Stranded
+	Stalled                []queue.Stalled
 	Stopped, NearRetention []consumer.Trouble
 }
 
@@ -60,7 +61,7 @@ func Of(f *Facts) adminapi.Overview {
 		expired, findingsOf(&f.Status, o.Limits, f.WithDeadLetters, f.Cluster.Nodes), notRenewed,
 		rejectionFindings(f.Rejected),
 		differenceFindings(f.Cluster), failingFindings(f.Failing), strandedFindings(f.Stranded),
-		consumerFindings(f.Stopped, f.NearRetention),
+		stalledFindings(f.Stalled), consumerFindings(f.Stopped, f.NearRetention),
 	)...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity

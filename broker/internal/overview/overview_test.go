@@ -7,6 +7,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 func TestFindingsNameFamiliesAndUnreachableNodes(t *testing.T) {
@@ -42,6 +43,18 @@ func TestFindingOfStrandedJobsNamesTheRemedy(t *testing.T) {
 	const want = `no connected consumer can take 3 jobs in "queue://r/a/q" of family 2: start a consumer that asks for attachments; ` +
 		"1 more queue has such jobs"
 	if len(found) != 1 || found[0].Message != want || found[0].Kind != adminapi.FindingKindStrandedJobs {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestFindingsOfStalledJobsNameTheCauseButNoGroup(t *testing.T) {
+	const route = "queue://r/a/q"
+	found := stalledFindings([]queue.Stalled{
+		{Family: 1, Queues: 1, Route: route, Stall: wire.QueueStall{Cause: wire.QueueStallCauseStranded, Waited: 1}},
+		{Family: 1, Queues: 2, Route: route, Stall: wire.QueueStall{Cause: wire.QueueStallCauseGroup, Waited: 2_400_000, HeldBy: 7, Key: "ann"}},
+	})
+	const want = `jobs in "queue://r/a/q" of family 1 have waited for 40m0s: their group is stuck behind job 7; 1 more queue has this problem`
+	if len(found) != 1 || found[0].Message != want || found[0].Kind != adminapi.FindingKindStalledJobs {
 		t.Errorf("%+v", found)
 	}
 }

@@ -241,6 +241,21 @@ test('an operator sees why jobs wait, pauses the queue and edits its limits', as
   assert.deepEqual(world.changes.splice(0), urls);
 });
 
+test('an operator sees the slot of a cancelled job, and frees it', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  for (const body of ['a', 'b']) await jobs.send(mail, body, { group: 'g' });
+  await jobs.receive(mail, { reservationMs: 3_600_000 });
+  await jobs.cancel(mail, 1n, { force: true });
+  const page = await world.open(browser, `#/jobs?route=${mail}`);
+  await unlock(page);
+  await eventually(text(page, '#jobs .holds-up'), /^held slot Job 1 is cancelled, and the job holds its slot/);
+  await expectAccessibleTwice(page);
+  await change(page, 'Free slot', 'Free the slot of job 1?');
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state'), ['2 ready']);
+  assert.deepEqual(world.changes.splice(0), [`/v1/queues/cancel?ids=1&free_slots=true&family=1&route=${mail}`]);
+});
+
 test('a job that succeeds after failures says so, with or without a record', async (t) => {
   const world = await startOpen(t);
   const jobs = queue(await world.client());

@@ -343,9 +343,9 @@ type Queue struct {
 	Reserved uint64 `json:"reserved"`
 	// Dead letters.
 	Dead uint64 `json:"dead"`
-	// How long its oldest ready message has been ready.
+	// How long its oldest ready or blocked message has been due.
 	OldestSeconds float64 `json:"oldest_seconds"`
-	// Sessions that wait for one of its messages or have reserved one.
+	// Sessions that wait for one of its messages, have reserved one, or are busy with a wildcard that matches it.
 	Consumers uint64 `json:"consumers"`
 	// Messages that it has accepted. The count restarts with the broker, and when the queue expires after queue_idle_secs.
 	Sent uint64 `json:"sent"`
@@ -364,6 +364,14 @@ type Queue struct {
 	Policy QueuePolicy `json:"policy,omitempty,omitzero"`
 	// The longest time for which a group with a blocked message has waited for its first.
 	HeldSeconds float64 `json:"held_seconds,omitempty"`
+	// Why messages have waited for queue_stall_ms or longer. Of several causes it is the first in this list.
+	Stall string `json:"stall,omitempty"`
+	// A human-readable description of every such cause. It names no group or unique key.
+	StallMessage string `json:"stall_message,omitempty"`
+	// Reservations that last although their job was cancelled or their session has ended.
+	HeldSlots uint64 `json:"held_slots,omitempty"`
+	// The one that has lasted longest.
+	HeldSlot HeldSlot `json:"held_slot,omitempty,omitzero"`
 }
 
 // Values of gate of queue.
@@ -373,6 +381,34 @@ const (
 	QueueGateRate        = "rate"
 	QueueGateFailover    = "failover"
 )
+
+// Values of stall of queue.
+const (
+	QueueStallPaused       = "paused"
+	QueueStallFailover     = "failover"
+	QueueStallCancelledJob = "cancelled_job"
+	QueueStallLostSession  = "lost_session"
+	QueueStallNoWorker     = "no_worker"
+	QueueStallStranded     = "stranded"
+	QueueStallGroup        = "group"
+	QueueStallUniqueKey    = "unique_key"
+	QueueStallConcurrency  = "concurrency"
+	QueueStallRate         = "rate"
+	QueueStallPriority     = "priority"
+	QueueStallBacklog      = "backlog"
+)
+
+// HeldSlot is an object: a reservation that lasts although its job was cancelled or its worker's session has ended.
+type HeldSlot struct {
+	// The ID of the job, in decimal digits.
+	ID string `json:"id"`
+	// Whether the job was cancelled.
+	Cancelled bool `json:"cancelled"`
+	// How long that has lasted, at most since the broker's start.
+	Seconds float64 `json:"seconds"`
+	// How long the reservation still lasts.
+	ExpiresInSeconds float64 `json:"expires_in_seconds"`
+}
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.
 type QueuePolicy struct {
@@ -636,6 +672,8 @@ type Changed struct {
 	Bytes uint64 `json:"bytes"`
 	// Dead letters that were not requeued, because an unfinished job has their unique key.
 	Skipped uint64 `json:"skipped,omitempty"`
+	// With free_slots, the cancelled jobs whose slots were freed. They are not part of count.
+	Freed uint64 `json:"freed,omitempty"`
 }
 
 // Storage is an object: state of the store.
@@ -1061,6 +1099,7 @@ const (
 	FindingKindSlowClients      = "slow_clients"
 	FindingKindFailingJobs      = "failing_jobs"
 	FindingKindStrandedJobs     = "stranded_jobs"
+	FindingKindStalledJobs      = "stalled_jobs"
 	FindingKindUnreadRecords    = "unread_records"
 	FindingKindStoppedConsumers = "stopped_consumers"
 )

@@ -121,6 +121,7 @@ type Limits struct {
 	QueueKeysMax                       int64 // idempotency keys
 	QueueKeyLifetimeSecsMax            int64 // s
 	QueueLongKeysMax                   int64 // idempotency keys with a lifetime
+	QueueStallMs                       int64 // ms
 	QueueRecordsMax                    int64 // records of finished jobs
 	QueueJobWaitsPerSessionMax         int64 // parked WAIT requests
 	QueueResumeMs                      int64 // ms
@@ -316,6 +317,7 @@ func Default() Limits {
 		QueueKeysMax:                       QueueKeysMax,
 		QueueKeyLifetimeSecsMax:            QueueKeyLifetimeSecsMax,
 		QueueLongKeysMax:                   QueueLongKeysMax,
+		QueueStallMs:                       QueueStallMs,
 		QueueRecordsMax:                    QueueRecordsMax,
 		QueueJobWaitsPerSessionMax:         QueueJobWaitsPerSessionMax,
 		QueueResumeMs:                      QueueResumeMs,
@@ -656,6 +658,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueKeyLifetimeSecsMax
 	case "queue_long_keys_max":
 		return &l.QueueLongKeysMax
+	case "queue_stall_ms":
+		return &l.QueueStallMs
 	case "queue_records_max":
 		return &l.QueueRecordsMax
 	case "queue_job_waits_per_session_max":

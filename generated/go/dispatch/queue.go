@@ -387,6 +387,9 @@ func (t *Table) queueRemove(s peer.Session, call peer.Call, value []byte) Outcom
 		if req.HasForce {
 			given = append(given, fmt.Sprint("Force=", req.Force))
 		}
+		if req.HasFreeSlot {
+			given = append(given, fmt.Sprint("FreeSlot=", req.FreeSlot))
+		}
 		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
 	}
 	t.Queue.Remove(s, call, target, req)
@@ -565,6 +568,9 @@ func (t *Table) queuePurge(s peer.Session, call peer.Call, value []byte) Outcome
 		var given []string
 		if req.HasFinishedOnly {
 			given = append(given, fmt.Sprint("FinishedOnly=", req.FinishedOnly))
+		}
+		if req.HasFreeSlots {
+			given = append(given, fmt.Sprint("FreeSlots=", req.FreeSlots))
 		}
 		peer.Audit(s, call, string(req.Route), "settings", strings.Join(given, " "))
 	}

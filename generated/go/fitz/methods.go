@@ -327,6 +327,94 @@ func _decodeQueuePolicy(r wire.QueuePolicy) (v QueuePolicy) {
 	return v
 }
 
+// QueueStallCause is why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is
+// named.
+type QueueStallCause string
+
+// The values of QueueStallCause.
+const (
+	// The queue is paused.
+	QueueStallCausePaused QueueStallCause = "paused"
+	// They wait until the handlers from before a failover or crash have stopped.
+	QueueStallCauseFailover QueueStallCause = "failover"
+	// A cancelled job still holds the slot that they need.
+	QueueStallCauseCancelledJob QueueStallCause = "cancelled_job"
+	// A job whose worker's session has ended holds the slot that they need.
+	QueueStallCauseLostSession QueueStallCause = "lost_session"
+	// No worker is connected.
+	QueueStallCauseNoWorker QueueStallCause = "no_worker"
+	// No connected worker can take their large body or attachment.
+	QueueStallCauseStranded QueueStallCause = "stranded"
+	// The first job of their group does not finish.
+	QueueStallCauseGroup QueueStallCause = "group"
+	// An earlier job with their unique key does not finish.
+	QueueStallCauseUniqueKey QueueStallCause = "unique_key"
+	// As many jobs are running as the concurrency limit allows.
+	QueueStallCauseConcurrency QueueStallCause = "concurrency"
+	// The rate limit is used up.
+	QueueStallCauseRate QueueStallCause = "rate"
+	// Jobs with a higher priority go first.
+	QueueStallCausePriority QueueStallCause = "priority"
+	// The workers are busy with other jobs.
+	QueueStallCauseBacklog QueueStallCause = "backlog"
+)
+
+var _numbersOfQueueStallCause = map[QueueStallCause]wire.QueueStallCause{
+	QueueStallCausePaused:       0,
+	QueueStallCauseFailover:     1,
+	QueueStallCauseCancelledJob: 2,
+	QueueStallCauseLostSession:  3,
+	QueueStallCauseNoWorker:     4,
+	QueueStallCauseStranded:     5,
+	QueueStallCauseGroup:        6,
+	QueueStallCauseUniqueKey:    7,
+	QueueStallCauseConcurrency:  8,
+	QueueStallCauseRate:         9,
+	QueueStallCausePriority:     10,
+	QueueStallCauseBacklog:      11,
+}
+
+// QueueStall is jobs that have waited for queue_stall_ms or longer, and why.
+type QueueStall struct {
+	// Why they wait.
+	Cause QueueStallCause
+	// How long they have waited. It is a whole number of milliseconds and is never rounded.
+	Waited time.Duration
+	// The ID of the job that they wait for, or 0 if there is none.
+	HeldBy uint64
+	// The group or unique key that they share with that job, or empty. The limit is 4096 bytes (queue_group_bytes_max).
+	Key string
+}
+
+func _decodeQueueStall(r wire.QueueStall) (v QueueStall) {
+	v.Cause = decodeWord(r.Cause, _numbersOfQueueStallCause)
+	v.Waited = sdk.Time(r.Waited, 1)
+	v.HeldBy = r.HeldBy
+	v.Key = r.Key
+	return v
+}
+
+// QueueHeldSlot is a reservation that lasts although its job was cancelled or its worker's session has ended.
+type QueueHeldSlot struct {
+	// The ID of the job. Cancelling it with free_slot ends the reservation.
+	ID uint64
+	// Whether the job was cancelled.
+	Cancelled bool
+	// How long that has lasted, at most since the broker's start. It is a whole number of milliseconds and is never
+	// rounded.
+	HeldFor time.Duration
+	// How long the reservation still lasts. It is a whole number of milliseconds and is never rounded.
+	ExpiresIn time.Duration
+}
+
+func _decodeQueueHeldSlot(r wire.QueueHeldSlot) (v QueueHeldSlot) {
+	v.ID = r.ID
+	v.Cancelled = r.Cancelled
+	v.HeldFor = sdk.Time(r.HeldFor, 1)
+	v.ExpiresIn = sdk.Time(r.ExpiresIn, 1)
+	return v
+}
+
 // QueueInfo is the result of queue.info.
 type QueueInfo struct {
 	// Jobs that wait for a consumer.
@@ -354,6 +442,17 @@ type QueueInfo struct {
 	HeldBy *uint64
 	// How long that has lasted, at most since the broker's start. The broker may leave it unset.
 	HeldFor *time.Duration
+	// How long its oldest ready or blocked job has been due, if it has one. The broker may leave it unset.
+	Oldest *time.Duration
+	// Why ready jobs have waited for queue_stall_ms, if they have. The broker may leave it unset.
+	ReadyStall *QueueStall
+	// Why blocked jobs have waited that long, unless ready_stall explains it. The broker may leave it unset.
+	BlockedStall *QueueStall
+	// How many reservations last although their job was cancelled or their session has ended, if any. The broker may
+	// leave it unset.
+	HeldSlots *uint64
+	// The one that has lasted longest. The broker may leave it unset.
+	HeldSlot *QueueHeldSlot
 }
 
 func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
@@ -374,6 +473,21 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	}
 	if r.HasHeldFor {
 		v.HeldFor = decodePresent(sdk.Time(r.HeldFor, 1))
+	}
+	if r.HasOldest {
+		v.Oldest = decodePresent(sdk.Time(r.Oldest, 1))
+	}
+	if r.HasReadyStall {
+		v.ReadyStall = decodePresent(_decodeQueueStall(r.ReadyStall))
+	}
+	if r.HasBlockedStall {
+		v.BlockedStall = decodePresent(_decodeQueueStall(r.BlockedStall))
+	}
+	if r.HasHeldSlots {
+		v.HeldSlots = decodePresent(r.HeldSlots)
+	}
+	if r.HasHeldSlot {
+		v.HeldSlot = decodePresent(_decodeQueueHeldSlot(r.HeldSlot))
 	}
 	return v
 }
@@ -1229,6 +1343,10 @@ type QueueCancelOptions struct {
 	// says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
 	// job_control.
 	Force bool
+	// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
+	// to a job that is already cancelled, and without force to one whose worker's session has ended. The default is
+	// false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+	FreeSlot bool
 }
 
 // Cancel removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
@@ -1249,6 +1367,9 @@ func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64
 	request.MessageID = messageID
 	if o.Force {
 		request.Force, request.HasForce = o.Force, true
+	}
+	if o.FreeSlot {
+		request.FreeSlot, request.HasFreeSlot = o.FreeSlot, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueRemoveReply{})
 }
@@ -1409,6 +1530,10 @@ func (c *QueueClient) Info(ctx context.Context, route string, o *QueueInfoOption
 type QueuePurgeOptions struct {
 	// Remove only the records of finished jobs, and return their number. The default is false.
 	FinishedOnly bool
+	// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+	// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_endings.
+	FreeSlots bool
 }
 
 // Purge removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
@@ -1425,6 +1550,9 @@ func (c *QueueClient) Purge(ctx context.Context, route string, o *QueuePurgeOpti
 	request.Route = route
 	if o.FinishedOnly {
 		request.FinishedOnly, request.HasFinishedOnly = o.FinishedOnly, true
+	}
+	if o.FreeSlots {
+		request.FreeSlots, request.HasFreeSlots = o.FreeSlots, true
 	}
 	var r wire.QueuePurgeReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {

@@ -447,8 +447,8 @@ type Queue struct {
 	ReadyWithFiles *prometheus.GaugeVec
 	// Parked is fitz_queue_parked: RESERVE and TAKE requests that wait for a message.
 	Parked prometheus.Gauge
-	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready message of any queue that is not paused has
-	// been ready.
+	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready or blocked message of any queue that is not
+	// paused has been due.
 	OldestSeconds prometheus.Gauge
 	// ReturnedTotal is fitz_queue_returned_total: reservations that ended without COMPLETE.
 	ReturnedTotal prometheus.Counter
@@ -465,6 +465,10 @@ type Queue struct {
 	DeadLettersTotal *prometheus.CounterVec
 	// Failing is fitz_queue_failing: queues whose last five attempts or more have all failed.
 	Failing prometheus.Gauge
+	// Stalled is fitz_queue_stalled: queues with jobs that have waited for queue_stall_ms, by cause paused, failover,
+	// cancelled_job, lost_session, no_worker, stranded, group, unique_key, concurrency, rate, priority or backlog; labels:
+	// cause.
+	Stalled *prometheus.GaugeVec
 	// DuplicatesTotal is fitz_queue_duplicates_total: requests that stored nothing because their idempotency key and
 	// sequence were already used.
 	DuplicatesTotal prometheus.Counter
@@ -488,11 +492,11 @@ type Queue struct {
 	// RouteMessages is fitz_queue_route_messages: messages of a queue that queue_metrics selects, by state ready, delayed,
 	// reserved or dead. Blocked ones count as delayed; labels: family, route, state.
 	RouteMessages *prometheus.GaugeVec
-	// RouteOldestSeconds is fitz_queue_route_oldest_seconds: how long the oldest ready message of a selected queue has been
-	// ready; labels: family, route.
+	// RouteOldestSeconds is fitz_queue_route_oldest_seconds: how long the oldest ready or blocked message of a selected
+	// queue has been due; labels: family, route.
 	RouteOldestSeconds *prometheus.GaugeVec
-	// RouteConsumers is fitz_queue_route_consumers: sessions that wait for a message of a selected queue or have reserved
-	// one; labels: family, route.
+	// RouteConsumers is fitz_queue_route_consumers: sessions that wait for a message of a selected queue, have reserved
+	// one, or are busy with a wildcard that matches it; labels: family, route.
 	RouteConsumers *prometheus.GaugeVec
 	// RouteSentTotal is fitz_queue_route_sent_total: messages that a selected queue has accepted; labels: family, route.
 	RouteSentTotal *prometheus.CounterVec
@@ -519,13 +523,14 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Messages:                factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, blocked, reserved or dead."}, []string{"state"}),
 		ReadyWithFiles:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_ready_with_files", Help: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}, []string{"kind"}),
 		Parked:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE and TAKE requests that wait for a message."}),
-		OldestSeconds:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue that is not paused has been ready."}),
+		OldestSeconds:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready or blocked message of any queue that is not paused has been due."}),
 		ReturnedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
 		ExaminedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
 		SettledTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
 		LostTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
 		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}, []string{"cause"}),
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
+		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause paused, failover, cancelled_job, lost_session, no_worker, stranded, group, unique_key, concurrency, rate, priority or backlog."}, []string{"cause"}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
 		UniqueTotal:             factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_unique_total", Help: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}, []string{"outcome"}),
 		Paused:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_paused", Help: "Queues that are paused."}),
@@ -535,8 +540,8 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Keys:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
 		Kept:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),
 		RouteMessages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_messages", Help: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead. Blocked ones count as delayed."}, []string{"family", "route", "state"}),
-		RouteOldestSeconds:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_oldest_seconds", Help: "How long the oldest ready message of a selected queue has been ready."}, []string{"family", "route"}),
-		RouteConsumers:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue or have reserved one."}, []string{"family", "route"}),
+		RouteOldestSeconds:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_oldest_seconds", Help: "How long the oldest ready or blocked message of a selected queue has been due."}, []string{"family", "route"}),
+		RouteConsumers:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue, have reserved one, or are busy with a wildcard that matches it."}, []string{"family", "route"}),
 		RouteSentTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_sent_total", Help: "Messages that a selected queue has accepted."}, []string{"family", "route"}),
 		RouteRemovedTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_removed_total", Help: "Messages of a selected queue that were completed, cancelled, dropped or purged."}, []string{"family", "route"}),
 		RoutesOmitted:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_routes_omitted", Help: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}),

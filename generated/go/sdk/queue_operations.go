@@ -327,6 +327,9 @@ var QueueRemoveOperation = Operation{
 		if m.(*wire.QueueRemoveRequest).HasForce {
 			needs |= wire.CapJobControl
 		}
+		if m.(*wire.QueueRemoveRequest).HasFreeSlot {
+			needs |= wire.CapJobEndings
+		}
 		return needs
 	},
 	Type: wire.TypeQueueRemove,
@@ -334,7 +337,7 @@ var QueueRemoveOperation = Operation{
 
 // QueueRemove: remove a message that is waiting, or with force one that is reserved. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
-// queue.backend_error.
+// queue.backend_error.
 func QueueRemove(ctx context.Context, c Caller, request *wire.QueueRemoveRequest) (reply wire.QueueRemoveReply, err error) {
 	err = c.Exchange(ctx, &QueueRemoveOperation, request.Route, request, &reply)
 	return reply, err
@@ -413,7 +416,7 @@ var QueueInfoOperation = Operation{
 }
 
 // QueueInfo: read the policy and the counts of a queue. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full.
+// queue.unauthorized, queue.full.
 func QueueInfo(ctx context.Context, c Caller, request *wire.QueueInfoRequest) (reply wire.QueueInfoReply, err error) {
 	err = c.Exchange(ctx, &QueueInfoOperation, request.Route, request, &reply)
 	return reply, err
@@ -426,13 +429,16 @@ var QueuePurgeOperation = Operation{
 	Name:   "queue.purge",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobControl
+		if m.(*wire.QueuePurgeRequest).HasFreeSlots {
+			needs |= wire.CapJobEndings
+		}
 		return needs
 	},
 	Type: wire.TypeQueuePurge,
 }
 
 // QueuePurge: remove every message and every record of a queue. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.backend_error.
+// queue.unauthorized, queue.full, queue.backend_error.
 func QueuePurge(ctx context.Context, c Caller, request *wire.QueuePurgeRequest) (reply wire.QueuePurgeReply, err error) {
 	err = c.Exchange(ctx, &QueuePurgeOperation, request.Route, request, &reply)
 	return reply, err

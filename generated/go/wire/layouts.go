@@ -297,6 +297,8 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueDuplicate", Layout: &layoutQueueDuplicate, MinSize: QueueDuplicateMinSize, MaxSize: QueueDuplicateMaxSize, New: newValue[QueueDuplicate], NewView: newView[QueueDuplicateView]},
 	{Part: Inner, Name: "QueuePolicy", Layout: &layoutQueuePolicy, MinSize: QueuePolicyMinSize, MaxSize: QueuePolicyMaxSize, New: newValue[QueuePolicy], NewView: newView[QueuePolicyView]},
 	{Part: Inner, Name: "QueueJobRecord", Layout: &layoutQueueJobRecord, MinSize: QueueJobRecordMinSize, MaxSize: QueueJobRecordMaxSize, New: newValue[QueueJobRecord], NewView: newView[QueueJobRecordView]},
+	{Part: Inner, Name: "QueueStall", Layout: &layoutQueueStall, MinSize: QueueStallMinSize, MaxSize: QueueStallMaxSize, New: newValue[QueueStall], NewView: newView[QueueStallView]},
+	{Part: Inner, Name: "QueueHeldSlot", Layout: &layoutQueueHeldSlot, MinSize: QueueHeldSlotMinSize, MaxSize: QueueHeldSlotMaxSize, New: newValue[QueueHeldSlot], NewView: newView[QueueHeldSlotView]},
 	{Part: Inner, Name: "QueueEntryJobControl", Layout: &layoutQueueEntryJobControl, MinSize: QueueEntryJobControlMinSize, MaxSize: QueueEntryJobControlMaxSize, New: newValue[QueueEntryJobControl], NewView: newView[QueueEntryJobControlView]},
 	{Part: Inner, Name: "QueueDeliveryJobControl", Layout: &layoutQueueDeliveryJobControl, MinSize: QueueDeliveryJobControlMinSize, MaxSize: QueueDeliveryJobControlMaxSize, New: newValue[QueueDeliveryJobControl], NewView: newView[QueueDeliveryJobControlView]},
 	{Part: Inner, Name: "QueueDeliveryJobStarts", Layout: &layoutQueueDeliveryJobStarts, MinSize: QueueDeliveryJobStartsMinSize, MaxSize: QueueDeliveryJobStartsMaxSize, New: newValue[QueueDeliveryJobStarts], NewView: newView[QueueDeliveryJobStartsView]},

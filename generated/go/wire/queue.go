@@ -177,6 +177,74 @@ func (e QueueGate) Known() bool {
 	return e <= QueueGateFailover
 }
 
+// QueueStallCause: why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named. The
+// enumeration is closed: unknown numbers are malformed (D-6).
+type QueueStallCause uint8
+
+// The values of QueueStallCause.
+const (
+	// QueueStallCausePaused: the queue is paused.
+	QueueStallCausePaused QueueStallCause = 0
+	// QueueStallCauseFailover: they wait until the handlers from before a failover or crash have stopped.
+	QueueStallCauseFailover QueueStallCause = 1
+	// QueueStallCauseCancelledJob: a cancelled job still holds the slot that they need.
+	QueueStallCauseCancelledJob QueueStallCause = 2
+	// QueueStallCauseLostSession: a job whose worker's session has ended holds the slot that they need.
+	QueueStallCauseLostSession QueueStallCause = 3
+	// QueueStallCauseNoWorker: no worker is connected.
+	QueueStallCauseNoWorker QueueStallCause = 4
+	// QueueStallCauseStranded: no connected worker can take their large body or attachment.
+	QueueStallCauseStranded QueueStallCause = 5
+	// QueueStallCauseGroup: the first job of their group does not finish.
+	QueueStallCauseGroup QueueStallCause = 6
+	// QueueStallCauseUniqueKey: an earlier job with their unique key does not finish.
+	QueueStallCauseUniqueKey QueueStallCause = 7
+	// QueueStallCauseConcurrency: as many jobs are running as the concurrency limit allows.
+	QueueStallCauseConcurrency QueueStallCause = 8
+	// QueueStallCauseRate: the rate limit is used up.
+	QueueStallCauseRate QueueStallCause = 9
+	// QueueStallCausePriority: jobs with a higher priority go first.
+	QueueStallCausePriority QueueStallCause = 10
+	// QueueStallCauseBacklog: the workers are busy with other jobs.
+	QueueStallCauseBacklog QueueStallCause = 11
+)
+
+// String returns the name of the value as the specification writes it.
+func (e QueueStallCause) String() string {
+	switch e {
+	case QueueStallCausePaused:
+		return "paused"
+	case QueueStallCauseFailover:
+		return "failover"
+	case QueueStallCauseCancelledJob:
+		return "cancelled_job"
+	case QueueStallCauseLostSession:
+		return "lost_session"
+	case QueueStallCauseNoWorker:
+		return "no_worker"
+	case QueueStallCauseStranded:
+		return "stranded"
+	case QueueStallCauseGroup:
+		return "group"
+	case QueueStallCauseUniqueKey:
+		return "unique_key"
+	case QueueStallCauseConcurrency:
+		return "concurrency"
+	case QueueStallCauseRate:
+		return "rate"
+	case QueueStallCausePriority:
+		return "priority"
+	case QueueStallCauseBacklog:
+		return "backlog"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e QueueStallCause) Known() bool {
+	return e <= QueueStallCauseBacklog
+}
+
 // QueueReservedMessage is a part of other values. A message and its reservation token.
 type QueueReservedMessage struct {
 	// The message.
@@ -1430,6 +1498,161 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 	v.Progress = r.String(&fieldQueueJobRecord_Progress, bounds.QueueProgressBytesMax)
 	v.Result = r.Bytes(&fieldQueueJobRecord_Result, bounds.QueueResultBytesMax)
 	v.ResultDropped = r.Bool(&fieldQueueJobRecord_ResultDropped)
+}
+
+// QueueStall is a part of other values. Jobs that have waited for queue_stall_ms or longer, and why.
+type QueueStall struct {
+	// Why they wait.
+	Cause QueueStallCause
+	// How long they have waited; in milliseconds.
+	Waited uint64
+	// The ID of the job that they wait for, or 0 if there is none.
+	HeldBy uint64
+	// The group or unique key that they share with that job, or empty; at most queue_group_bytes_max bytes.
+	Key string
+}
+
+// Sizes of a QueueStall on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStallMinSize = 21
+	QueueStallMaxSize = 4117
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStall) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStall)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStall) DecodeValue(value []byte) error {
+	var v QueueStallView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStall) write(w *codec.Writer) {
+	w.U8(uint8(m.Cause))
+	w.Known(&fieldQueueStall_Cause, m.Cause.Known())
+	w.U64(m.Waited)
+	w.U64(m.HeldBy)
+	w.String(&fieldQueueStall_Key, m.Key, bounds.QueueGroupBytesMax)
+}
+
+// QueueStallView is a QueueStall whose text, bytes and lists alias the value that it was read from.
+type QueueStallView struct {
+	Cause  QueueStallCause
+	Waited uint64
+	HeldBy uint64
+	Key    []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStallView) DecodeValue(value []byte) error {
+	*v = QueueStallView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStall)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStallView) Owned() QueueStall {
+	return QueueStall{
+		Cause:  v.Cause,
+		Waited: v.Waited,
+		HeldBy: v.HeldBy,
+		Key:    string(v.Key),
+	}
+}
+
+func (v *QueueStallView) read(r *codec.Reader) {
+	v.Cause = QueueStallCause(r.U8(&fieldQueueStall_Cause))
+	r.Known(&fieldQueueStall_Cause, v.Cause.Known())
+	v.Waited = r.U64(&fieldQueueStall_Waited)
+	v.HeldBy = r.U64(&fieldQueueStall_HeldBy)
+	v.Key = r.String(&fieldQueueStall_Key, bounds.QueueGroupBytesMax)
+}
+
+// QueueHeldSlot is a part of other values. A reservation that lasts although its job was cancelled or its worker's
+// session has ended.
+type QueueHeldSlot struct {
+	// The ID of the job. Cancelling it with free_slot ends the reservation.
+	ID uint64
+	// Whether the job was cancelled.
+	Cancelled bool
+	// How long that has lasted, at most since the broker's start; in milliseconds.
+	HeldFor uint64
+	// How long the reservation still lasts; in milliseconds.
+	ExpiresIn uint64
+}
+
+// Sizes of a QueueHeldSlot on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueHeldSlotMinSize = 25
+	QueueHeldSlotMaxSize = 25
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueHeldSlot) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueHeldSlot)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueHeldSlot) DecodeValue(value []byte) error {
+	var v QueueHeldSlotView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueHeldSlot) write(w *codec.Writer) {
+	w.U64(m.ID)
+	w.Bool(m.Cancelled)
+	w.U64(m.HeldFor)
+	w.U64(m.ExpiresIn)
+}
+
+// QueueHeldSlotView is a QueueHeldSlot whose text, bytes and lists alias the value that it was read from.
+type QueueHeldSlotView struct {
+	ID        uint64
+	Cancelled bool
+	HeldFor   uint64
+	ExpiresIn uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueHeldSlotView) DecodeValue(value []byte) error {
+	*v = QueueHeldSlotView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueHeldSlot)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueHeldSlotView) Owned() QueueHeldSlot {
+	return QueueHeldSlot{
+		ID:        v.ID,
+		Cancelled: v.Cancelled,
+		HeldFor:   v.HeldFor,
+		ExpiresIn: v.ExpiresIn,
+	}
+}
+
+func (v *QueueHeldSlotView) read(r *codec.Reader) {
+	v.ID = r.U64(&fieldQueueHeldSlot_ID)
+	v.Cancelled = r.Bool(&fieldQueueHeldSlot_Cancelled)
+	v.HeldFor = r.U64(&fieldQueueHeldSlot_HeldFor)
+	v.ExpiresIn = r.U64(&fieldQueueHeldSlot_ExpiresIn)
 }
 
 // QueueEntryJobControl is a part of other values. The fields of one entry that need job_control.
@@ -4404,7 +4627,7 @@ func (v *QueuePeekReplyView) read(r *codec.Reader) {
 // QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is waiting, or with force one that is
 // reserved.
 //
-// Rules.
+// Rules.
 type QueueRemoveRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -4414,12 +4637,17 @@ type QueueRemoveRequest struct {
 	// so; on the wire only with HasForce.
 	Force    bool
 	HasForce bool
+	// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies to
+	// a job that is already cancelled, and without force to one whose worker's session has ended; on the wire only with
+	// HasFreeSlot.
+	FreeSlot    bool
+	HasFreeSlot bool
 }
 
 // Sizes of a QueueRemoveRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRemoveRequestMinSize = 12
-	QueueRemoveRequestMaxSize = 4110
+	QueueRemoveRequestMaxSize = 4112
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -4442,20 +4670,28 @@ func (m *QueueRemoveRequest) DecodeValue(value []byte) error {
 func (m *QueueRemoveRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueRemoveRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
-	if m.HasForce {
+	if m.HasForce || m.HasFreeSlot {
 		w.Bool(m.HasForce)
 	}
 	if m.HasForce {
 		w.Bool(m.Force)
 	}
+	if m.HasFreeSlot {
+		w.Bool(m.HasFreeSlot)
+	}
+	if m.HasFreeSlot {
+		w.Bool(m.FreeSlot)
+	}
 }
 
 // QueueRemoveRequestView is a QueueRemoveRequest whose text, bytes and lists alias the value that it was read from.
 type QueueRemoveRequestView struct {
-	Route     []byte
-	MessageID uint64
-	Force     bool
-	HasForce  bool
+	Route       []byte
+	MessageID   uint64
+	Force       bool
+	HasForce    bool
+	FreeSlot    bool
+	HasFreeSlot bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -4470,10 +4706,12 @@ func (v *QueueRemoveRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueRemoveRequestView) Owned() QueueRemoveRequest {
 	return QueueRemoveRequest{
-		Route:     string(v.Route),
-		MessageID: v.MessageID,
-		Force:     v.Force,
-		HasForce:  v.HasForce,
+		Route:       string(v.Route),
+		MessageID:   v.MessageID,
+		Force:       v.Force,
+		HasForce:    v.HasForce,
+		FreeSlot:    v.FreeSlot,
+		HasFreeSlot: v.HasFreeSlot,
 	}
 }
 
@@ -4486,11 +4724,17 @@ func (v *QueueRemoveRequestView) read(r *codec.Reader) {
 	if v.HasForce {
 		v.Force = r.Bool(&fieldQueueRemoveRequest_Force)
 	}
+	if r.More() {
+		v.HasFreeSlot = r.Bool(&fieldQueueRemoveRequest_FreeSlot)
+	}
+	if v.HasFreeSlot {
+		v.FreeSlot = r.Bool(&fieldQueueRemoveRequest_FreeSlot)
+	}
 }
 
 // QueueRemoveReply is the success of queue.remove (message 215).
 //
-// Rules.
+// Rules.
 type QueueRemoveReply struct{}
 
 // Sizes of a QueueRemoveReply on the wire, in bytes. The largest is derived from the bounds.
@@ -5110,7 +5354,7 @@ func (*QueueConfigureReplyView) read(r *codec.Reader) {
 
 // QueueInfoRequest asks for queue.info (message 219). Read the policy and the counts of a queue.
 //
-// Rules: Q-63.
+// Rules.
 type QueueInfoRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -5170,7 +5414,7 @@ func (v *QueueInfoRequestView) read(r *codec.Reader) {
 
 // QueueInfoReply is the success of queue.info (message 219).
 //
-// Rules: Q-63.
+// Rules.
 type QueueInfoReply struct {
 	// Jobs that wait for a consumer.
 	Ready uint64
@@ -5200,12 +5444,29 @@ type QueueInfoReply struct {
 	// How long that has lasted, at most since the broker's start; in milliseconds, on the wire only with HasHeldFor.
 	HeldFor    uint64
 	HasHeldFor bool
+	// How long its oldest ready or blocked job has been due, if it has one; in milliseconds, on the wire only with
+	// HasOldest.
+	Oldest    uint64
+	HasOldest bool
+	// Why ready jobs have waited for queue_stall_ms, if they have; on the wire only with HasReadyStall.
+	ReadyStall    QueueStall
+	HasReadyStall bool
+	// Why blocked jobs have waited that long, unless ready_stall explains it; on the wire only with HasBlockedStall.
+	BlockedStall    QueueStall
+	HasBlockedStall bool
+	// How many reservations last although their job was cancelled or their session has ended, if any; on the wire only with
+	// HasHeldSlots.
+	HeldSlots    uint64
+	HasHeldSlots bool
+	// The one that has lasted longest; on the wire only with HasHeldSlot.
+	HeldSlot    QueueHeldSlot
+	HasHeldSlot bool
 }
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueInfoReplyMinSize = 122
-	QueueInfoReplyMaxSize = 4238
+	QueueInfoReplyMaxSize = 12518
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5249,25 +5510,65 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	if m.HasHeldFor {
 		w.U64(m.HeldFor)
 	}
+	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot {
+		w.Bool(m.HasOldest)
+	}
+	if m.HasOldest {
+		w.U64(m.Oldest)
+	}
+	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot {
+		w.Bool(m.HasReadyStall)
+	}
+	if m.HasReadyStall {
+		m.ReadyStall.write(w)
+	}
+	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot {
+		w.Bool(m.HasBlockedStall)
+	}
+	if m.HasBlockedStall {
+		m.BlockedStall.write(w)
+	}
+	if m.HasHeldSlots || m.HasHeldSlot {
+		w.Bool(m.HasHeldSlots)
+	}
+	if m.HasHeldSlots {
+		w.U64(m.HeldSlots)
+	}
+	if m.HasHeldSlot {
+		w.Bool(m.HasHeldSlot)
+	}
+	if m.HasHeldSlot {
+		m.HeldSlot.write(w)
+	}
 }
 
 // QueueInfoReplyView is a QueueInfoReply whose text, bytes and lists alias the value that it was read from.
 type QueueInfoReplyView struct {
-	Ready        uint64
-	Delayed      uint64
-	Blocked      uint64
-	Running      uint64
-	Dead         uint64
-	Finished     uint64
-	Groups       uint64
-	Gate         QueueGate
-	Policy       QueuePolicyView
-	HeldGroup    []byte
-	HasHeldGroup bool
-	HeldBy       uint64
-	HasHeldBy    bool
-	HeldFor      uint64
-	HasHeldFor   bool
+	Ready           uint64
+	Delayed         uint64
+	Blocked         uint64
+	Running         uint64
+	Dead            uint64
+	Finished        uint64
+	Groups          uint64
+	Gate            QueueGate
+	Policy          QueuePolicyView
+	HeldGroup       []byte
+	HasHeldGroup    bool
+	HeldBy          uint64
+	HasHeldBy       bool
+	HeldFor         uint64
+	HasHeldFor      bool
+	Oldest          uint64
+	HasOldest       bool
+	ReadyStall      QueueStallView
+	HasReadyStall   bool
+	BlockedStall    QueueStallView
+	HasBlockedStall bool
+	HeldSlots       uint64
+	HasHeldSlots    bool
+	HeldSlot        QueueHeldSlotView
+	HasHeldSlot     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -5282,21 +5583,31 @@ func (v *QueueInfoReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 	return QueueInfoReply{
-		Ready:        v.Ready,
-		Delayed:      v.Delayed,
-		Blocked:      v.Blocked,
-		Running:      v.Running,
-		Dead:         v.Dead,
-		Finished:     v.Finished,
-		Groups:       v.Groups,
-		Gate:         v.Gate,
-		Policy:       v.Policy.Owned(),
-		HeldGroup:    string(v.HeldGroup),
-		HasHeldGroup: v.HasHeldGroup,
-		HeldBy:       v.HeldBy,
-		HasHeldBy:    v.HasHeldBy,
-		HeldFor:      v.HeldFor,
-		HasHeldFor:   v.HasHeldFor,
+		Ready:           v.Ready,
+		Delayed:         v.Delayed,
+		Blocked:         v.Blocked,
+		Running:         v.Running,
+		Dead:            v.Dead,
+		Finished:        v.Finished,
+		Groups:          v.Groups,
+		Gate:            v.Gate,
+		Policy:          v.Policy.Owned(),
+		HeldGroup:       string(v.HeldGroup),
+		HasHeldGroup:    v.HasHeldGroup,
+		HeldBy:          v.HeldBy,
+		HasHeldBy:       v.HasHeldBy,
+		HeldFor:         v.HeldFor,
+		HasHeldFor:      v.HasHeldFor,
+		Oldest:          v.Oldest,
+		HasOldest:       v.HasOldest,
+		ReadyStall:      v.ReadyStall.Owned(),
+		HasReadyStall:   v.HasReadyStall,
+		BlockedStall:    v.BlockedStall.Owned(),
+		HasBlockedStall: v.HasBlockedStall,
+		HeldSlots:       v.HeldSlots,
+		HasHeldSlots:    v.HasHeldSlots,
+		HeldSlot:        v.HeldSlot.Owned(),
+		HasHeldSlot:     v.HasHeldSlot,
 	}
 }
 
@@ -5321,23 +5632,57 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	if v.HasHeldFor = r.Bool(&fieldQueueInfoReply_HeldFor); v.HasHeldFor {
 		v.HeldFor = r.U64(&fieldQueueInfoReply_HeldFor)
 	}
+	if r.More() {
+		v.HasOldest = r.Bool(&fieldQueueInfoReply_Oldest)
+	}
+	if v.HasOldest {
+		v.Oldest = r.U64(&fieldQueueInfoReply_Oldest)
+	}
+	if r.More() {
+		v.HasReadyStall = r.Bool(&fieldQueueInfoReply_ReadyStall)
+	}
+	if v.HasReadyStall {
+		v.ReadyStall.read(r)
+	}
+	if r.More() {
+		v.HasBlockedStall = r.Bool(&fieldQueueInfoReply_BlockedStall)
+	}
+	if v.HasBlockedStall {
+		v.BlockedStall.read(r)
+	}
+	if r.More() {
+		v.HasHeldSlots = r.Bool(&fieldQueueInfoReply_HeldSlots)
+	}
+	if v.HasHeldSlots {
+		v.HeldSlots = r.U64(&fieldQueueInfoReply_HeldSlots)
+	}
+	if r.More() {
+		v.HasHeldSlot = r.Bool(&fieldQueueInfoReply_HeldSlot)
+	}
+	if v.HasHeldSlot {
+		v.HeldSlot.read(r)
+	}
 }
 
 // QueuePurgeRequest asks for queue.purge (message 220). Remove every message and every record of a queue.
 //
-// Rules: Q-63.
+// Rules.
 type QueuePurgeRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
 	// Remove only the records of finished jobs, and return their number; on the wire only with HasFinishedOnly.
 	FinishedOnly    bool
 	HasFinishedOnly bool
+	// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their handlers
+	// may still run; on the wire only with HasFreeSlots.
+	FreeSlots    bool
+	HasFreeSlots bool
 }
 
 // Sizes of a QueuePurgeRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueuePurgeRequestMinSize = 5
-	QueuePurgeRequestMaxSize = 4102
+	QueuePurgeRequestMaxSize = 4104
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5363,6 +5708,12 @@ func (m *QueuePurgeRequest) write(w *codec.Writer) {
 	if m.HasFinishedOnly {
 		w.Bool(m.FinishedOnly)
 	}
+	if m.HasFreeSlots {
+		w.Bool(m.HasFreeSlots)
+	}
+	if m.HasFreeSlots {
+		w.Bool(m.FreeSlots)
+	}
 }
 
 // QueuePurgeRequestView is a QueuePurgeRequest whose text, bytes and lists alias the value that it was read from.
@@ -5370,6 +5721,8 @@ type QueuePurgeRequestView struct {
 	Route           []byte
 	FinishedOnly    bool
 	HasFinishedOnly bool
+	FreeSlots       bool
+	HasFreeSlots    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -5387,6 +5740,8 @@ func (v *QueuePurgeRequestView) Owned() QueuePurgeRequest {
 		Route:           string(v.Route),
 		FinishedOnly:    v.FinishedOnly,
 		HasFinishedOnly: v.HasFinishedOnly,
+		FreeSlots:       v.FreeSlots,
+		HasFreeSlots:    v.HasFreeSlots,
 	}
 }
 
@@ -5395,11 +5750,17 @@ func (v *QueuePurgeRequestView) read(r *codec.Reader) {
 	if v.HasFinishedOnly = r.Bool(&fieldQueuePurgeRequest_FinishedOnly); v.HasFinishedOnly {
 		v.FinishedOnly = r.Bool(&fieldQueuePurgeRequest_FinishedOnly)
 	}
+	if r.More() {
+		v.HasFreeSlots = r.Bool(&fieldQueuePurgeRequest_FreeSlots)
+	}
+	if v.HasFreeSlots {
+		v.FreeSlots = r.Bool(&fieldQueuePurgeRequest_FreeSlots)
+	}
 }
 
 // QueuePurgeReply is the success of queue.purge (message 220).
 //
-// Rules: Q-63.
+// Rules.
 type QueuePurgeReply struct {
 	// How many jobs were removed.
 	Count uint64

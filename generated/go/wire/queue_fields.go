@@ -128,6 +128,24 @@ var (
 	fieldQueueJobRecord_ResultDropped = codec.Field{Name: "queue.job_record.result_dropped"}
 )
 
+// Fields of QueueStall as errors name them.
+var (
+	valueQueueStall        = codec.Field{Name: "queue.stall"}
+	fieldQueueStall_Cause  = codec.Field{Name: "queue.stall.cause"}
+	fieldQueueStall_Waited = codec.Field{Name: "queue.stall.waited"}
+	fieldQueueStall_HeldBy = codec.Field{Name: "queue.stall.held_by"}
+	fieldQueueStall_Key    = codec.Field{Name: "queue.stall.key", Bound: "queue_group_bytes_max"}
+)
+
+// Fields of QueueHeldSlot as errors name them.
+var (
+	valueQueueHeldSlot           = codec.Field{Name: "queue.held_slot"}
+	fieldQueueHeldSlot_ID        = codec.Field{Name: "queue.held_slot.id"}
+	fieldQueueHeldSlot_Cancelled = codec.Field{Name: "queue.held_slot.cancelled"}
+	fieldQueueHeldSlot_HeldFor   = codec.Field{Name: "queue.held_slot.held_for"}
+	fieldQueueHeldSlot_ExpiresIn = codec.Field{Name: "queue.held_slot.expires_in"}
+)
+
 // Fields of QueueEntryJobControl as errors name them.
 var (
 	valueQueueEntryJobControl                      = codec.Field{Name: "queue.entry_job_control"}
@@ -432,7 +450,7 @@ var (
 	fieldQueuePeekReply_Messages = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 )
 
-const rulesQueueRemoveRequest = "Q-17, Q-52"
+const rulesQueueRemoveRequest = "Q-17, Q-52, Q-86"
 
 // Fields of QueueRemoveRequest as errors name them.
 var (
@@ -440,9 +458,10 @@ var (
 	fieldQueueRemoveRequest_Route     = codec.Field{Name: "queue.remove.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_MessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_Force     = codec.Field{Name: "queue.remove.force", Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequest_FreeSlot  = codec.Field{Name: "queue.remove.free_slot", Clause: rulesQueueRemoveRequest}
 )
 
-const rulesQueueRemoveReply = "Q-17, Q-52"
+const rulesQueueRemoveReply = "Q-17, Q-52, Q-86"
 
 // Fields of QueueRemoveReply as errors name them.
 var (
@@ -514,7 +533,7 @@ var (
 	statusQueueConfigureReply = codec.Field{Name: "queue.configure.reply.status", Clause: rulesQueueConfigureReply}
 )
 
-const rulesQueueInfoRequest = "Q-63"
+const rulesQueueInfoRequest = "Q-63, Q-85"
 
 // Fields of QueueInfoRequest as errors name them.
 var (
@@ -522,36 +541,42 @@ var (
 	fieldQueueInfoRequest_Route = codec.Field{Name: "queue.info.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueInfoRequest}
 )
 
-const rulesQueueInfoReply = "Q-63"
+const rulesQueueInfoReply = "Q-63, Q-85"
 
 // Fields of QueueInfoReply as errors name them.
 var (
-	valueQueueInfoReply           = codec.Field{Name: "queue.info.reply", Clause: rulesQueueInfoReply}
-	statusQueueInfoReply          = codec.Field{Name: "queue.info.reply.status", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Ready     = codec.Field{Name: "queue.info.reply.ready", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Delayed   = codec.Field{Name: "queue.info.reply.delayed", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Blocked   = codec.Field{Name: "queue.info.reply.blocked", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Running   = codec.Field{Name: "queue.info.reply.running", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Dead      = codec.Field{Name: "queue.info.reply.dead", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Finished  = codec.Field{Name: "queue.info.reply.finished", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Groups    = codec.Field{Name: "queue.info.reply.groups", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Gate      = codec.Field{Name: "queue.info.reply.gate", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_Policy    = codec.Field{Name: "queue.info.reply.policy", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_HeldGroup = codec.Field{Name: "queue.info.reply.held_group", Bound: "queue_group_bytes_max", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_HeldBy    = codec.Field{Name: "queue.info.reply.held_by", Clause: rulesQueueInfoReply}
-	fieldQueueInfoReply_HeldFor   = codec.Field{Name: "queue.info.reply.held_for", Clause: rulesQueueInfoReply}
+	valueQueueInfoReply              = codec.Field{Name: "queue.info.reply", Clause: rulesQueueInfoReply}
+	statusQueueInfoReply             = codec.Field{Name: "queue.info.reply.status", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Ready        = codec.Field{Name: "queue.info.reply.ready", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Delayed      = codec.Field{Name: "queue.info.reply.delayed", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Blocked      = codec.Field{Name: "queue.info.reply.blocked", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Running      = codec.Field{Name: "queue.info.reply.running", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Dead         = codec.Field{Name: "queue.info.reply.dead", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Finished     = codec.Field{Name: "queue.info.reply.finished", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Groups       = codec.Field{Name: "queue.info.reply.groups", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Gate         = codec.Field{Name: "queue.info.reply.gate", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Policy       = codec.Field{Name: "queue.info.reply.policy", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldGroup    = codec.Field{Name: "queue.info.reply.held_group", Bound: "queue_group_bytes_max", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldBy       = codec.Field{Name: "queue.info.reply.held_by", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldFor      = codec.Field{Name: "queue.info.reply.held_for", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Oldest       = codec.Field{Name: "queue.info.reply.oldest", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_ReadyStall   = codec.Field{Name: "queue.info.reply.ready_stall", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_BlockedStall = codec.Field{Name: "queue.info.reply.blocked_stall", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldSlots    = codec.Field{Name: "queue.info.reply.held_slots", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldSlot     = codec.Field{Name: "queue.info.reply.held_slot", Clause: rulesQueueInfoReply}
 )
 
-const rulesQueuePurgeRequest = "Q-63"
+const rulesQueuePurgeRequest = "Q-63, Q-86"
 
 // Fields of QueuePurgeRequest as errors name them.
 var (
 	valueQueuePurgeRequest              = codec.Field{Name: "queue.purge", Clause: rulesQueuePurgeRequest}
 	fieldQueuePurgeRequest_Route        = codec.Field{Name: "queue.purge.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePurgeRequest}
 	fieldQueuePurgeRequest_FinishedOnly = codec.Field{Name: "queue.purge.finished_only", Clause: rulesQueuePurgeRequest}
+	fieldQueuePurgeRequest_FreeSlots    = codec.Field{Name: "queue.purge.free_slots", Clause: rulesQueuePurgeRequest}
 )
 
-const rulesQueuePurgeReply = "Q-63"
+const rulesQueuePurgeReply = "Q-63, Q-86"
 
 // Fields of QueuePurgeReply as errors name them.
 var (

@@ -579,6 +579,76 @@ var layoutQueueJobRecord = codec.Layout{
 	},
 }
 
+var layoutQueueStall = codec.Layout{
+	Name:  "queue.stall",
+	Doc:   "Jobs that have waited for queue_stall_ms or longer, and why.",
+	Value: &valueQueueStall,
+	Fields: []codec.LayoutField{
+		{
+			Name:   "cause",
+			Field:  &fieldQueueStall_Cause,
+			Type:   codec.TypeU8,
+			Doc:    "Why they wait.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(QueueStallCausePaused), Name: "paused"}, {Number: uint64(QueueStallCauseFailover), Name: "failover"}, {Number: uint64(QueueStallCauseCancelledJob), Name: "cancelled_job"}, {Number: uint64(QueueStallCauseLostSession), Name: "lost_session"}, {Number: uint64(QueueStallCauseNoWorker), Name: "no_worker"}, {Number: uint64(QueueStallCauseStranded), Name: "stranded"}, {Number: uint64(QueueStallCauseGroup), Name: "group"}, {Number: uint64(QueueStallCauseUniqueKey), Name: "unique_key"}, {Number: uint64(QueueStallCauseConcurrency), Name: "concurrency"}, {Number: uint64(QueueStallCauseRate), Name: "rate"}, {Number: uint64(QueueStallCausePriority), Name: "priority"}, {Number: uint64(QueueStallCauseBacklog), Name: "backlog"}},
+		},
+		{
+			Name:  "waited",
+			Field: &fieldQueueStall_Waited,
+			Type:  codec.TypeU64,
+			Doc:   "How long they have waited.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "held_by",
+			Field: &fieldQueueStall_HeldBy,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job that they wait for, or 0 if there is none.",
+		},
+		{
+			Name:     "key",
+			Field:    &fieldQueueStall_Key,
+			Type:     codec.TypeString,
+			Doc:      "The group or unique key that they share with that job, or empty.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+		},
+	},
+}
+
+var layoutQueueHeldSlot = codec.Layout{
+	Name:  "queue.held_slot",
+	Doc:   "A reservation that lasts although its job was cancelled or its worker's session has ended.",
+	Value: &valueQueueHeldSlot,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "id",
+			Field: &fieldQueueHeldSlot_ID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job. Cancelling it with free_slot ends the reservation.",
+		},
+		{
+			Name:  "cancelled",
+			Field: &fieldQueueHeldSlot_Cancelled,
+			Type:  codec.TypeBool,
+			Doc:   "Whether the job was cancelled.",
+		},
+		{
+			Name:  "held_for",
+			Field: &fieldQueueHeldSlot_HeldFor,
+			Type:  codec.TypeU64,
+			Doc:   "How long that has lasted, at most since the broker's start.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "expires_in",
+			Field: &fieldQueueHeldSlot_ExpiresIn,
+			Type:  codec.TypeU64,
+			Doc:   "How long the reservation still lasts.",
+			Unit:  "ms",
+		},
+	},
+}
+
 var layoutQueueEntryJobControl = codec.Layout{
 	Name:  "queue.entry_job_control",
 	Doc:   "The fields of one entry that need job_control.",
@@ -1745,6 +1815,13 @@ var layoutQueueRemoveRequest = codec.Layout{
 			Doc:      "Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says so.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "free_slot",
+			Field:    &fieldQueueRemoveRequest_FreeSlot,
+			Type:     codec.TypeBool,
+			Doc:      "Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies to a job that is already cancelled, and without force to one whose worker's session has ended.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -2096,6 +2173,45 @@ var layoutQueueInfoReply = codec.Layout{
 			Unit:     "ms",
 			Presence: codec.Flagged,
 		},
+		{
+			Name:     "oldest",
+			Field:    &fieldQueueInfoReply_Oldest,
+			Type:     codec.TypeU64,
+			Doc:      "How long its oldest ready or blocked job has been due, if it has one.",
+			Unit:     "ms",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "ready_stall",
+			Field:    &fieldQueueInfoReply_ReadyStall,
+			Type:     codec.TypePart,
+			Doc:      "Why ready jobs have waited for queue_stall_ms, if they have.",
+			Part:     &layoutQueueStall,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "blocked_stall",
+			Field:    &fieldQueueInfoReply_BlockedStall,
+			Type:     codec.TypePart,
+			Doc:      "Why blocked jobs have waited that long, unless ready_stall explains it.",
+			Part:     &layoutQueueStall,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "held_slots",
+			Field:    &fieldQueueInfoReply_HeldSlots,
+			Type:     codec.TypeU64,
+			Doc:      "How many reservations last although their job was cancelled or their session has ended, if any.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "held_slot",
+			Field:    &fieldQueueInfoReply_HeldSlot,
+			Type:     codec.TypePart,
+			Doc:      "The one that has lasted longest.",
+			Part:     &layoutQueueHeldSlot,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -2118,6 +2234,13 @@ var layoutQueuePurgeRequest = codec.Layout{
 			Type:     codec.TypeBool,
 			Doc:      "Remove only the records of finished jobs, and return their number.",
 			Presence: codec.Flagged,
+		},
+		{
+			Name:     "free_slots",
+			Field:    &fieldQueuePurgeRequest_FreeSlots,
+			Type:     codec.TypeBool,
+			Doc:      "Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their handlers may still run.",
+			Presence: codec.TailFlagged,
 		},
 	},
 }

@@ -175,8 +175,9 @@ type queueLsCmd struct {
 
 // Help is the long help text.
 func (*queueLsCmd) Help() string {
-	return `OLDEST is how long the oldest ready message has been ready. A last column, HELD, appears if a queue is paused, is at its
-concurrency or rate limit, or has jobs that are blocked by their group or unique key. The command uses the admin interface.`
+	return `OLDEST is how long the oldest ready or blocked message has been due. A last column, HELD, appears if a queue is paused,
+is at its concurrency or rate limit, has jobs that are blocked by their group or unique key, or has a slot that a cancelled job or
+a lost session holds. It also names the cause once jobs have waited for queue_stall_ms. The command uses the admin interface.`
 }
 
 // Run lists queues.
@@ -200,10 +201,11 @@ func (c *queueLsCmd) Run(a *app) error {
 }
 
 type purgeCmd struct {
-	Route    string       `arg:"" help:"queue://realm/area/resource"`
-	Finished bool         `help:"Remove only the records of finished jobs. This connects as a client, and needs the grant #* instead of the admin token."`
-	Confirm  confirmation `embed:""`
-	Admin    admin        `embed:""`
+	Route     string       `arg:"" help:"queue://realm/area/resource"`
+	Finished  bool         `help:"Remove only the records of finished jobs. This connects as a client, and needs the grant #* instead of the admin token."`
+	FreeSlots bool         `help:"Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their handlers may still run."`
+	Confirm   confirmation `embed:""`
+	Admin     admin        `embed:""`
 }
 
 // Help is the long help text.
@@ -216,6 +218,9 @@ func (c *purgeCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
+	if c.Finished && c.FreeSlots {
+		return usage("--free-slots cannot be combined with --finished")
+	}
 	if c.Finished {
 		a.admin = c.Admin
 		return a.read(a.removing(func(ctx context.Context, client *fitz.Client) error {
@@ -225,7 +230,11 @@ func (c *purgeCmd) Run(a *app) error {
 	return c.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var changed adminapi.Changed
 		if c.Confirm.Yes {
-			changed, err = k.change(ctx, settings.AdminPathQueuePurge, queryOf("route", c.Route))
+			query := queryOf("route", c.Route)
+			if c.FreeSlots { // an older broker rejects the parameter
+				query.Set("free_slots", "true")
+			}
+			changed, err = k.change(ctx, settings.AdminPathQueuePurge, query)
 		} else {
 			err = listing(ctx, k, settings.AdminPathQueues, queryOf("selector", c.Route), func(q adminapi.Queue) error {
 				changed.Count += q.Ready + q.Delayed + q.Blocked + q.Reserved + q.Dead

@@ -218,6 +218,26 @@ func TestGetAndWaitFollowAJob(t *testing.T) {
 	s.record("wait", "5", exitDead, "dead")
 }
 
+func TestHeldSlotsAreShownAndFreed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.ok("queue send queue://r/a/k --lines --group g", "a\nb\n")
+	s.hold()
+	s.ok("queue cancel queue://r/a/k 1 --force", "")
+	for line, want := range map[string]string{"queue info queue://r/a/k": "job 1, cancelled for ", "queue ls": "1 held slot"} {
+		if out := s.ok(line, ""); !strings.Contains(out, want) {
+			t.Errorf("%s: %s", line, out)
+		}
+	}
+	s.ok("queue cancel queue://r/a/k 1 --free-slot", "")
+	s.hold()
+	s.ok("queue purge queue://r/a/k --yes", "")
+	s.steps(step{line: "queue purge queue://r/a/k --free-slots --finished", code: exitUsage, message: "cannot be combined"})
+	s.ok("queue purge queue://r/a/k --free-slots --yes", "")
+	s.ok("queue send queue://r/a/k c --group g", "")
+	s.hold()
+}
+
 func TestWorkStoresOutputAndMarksWhatIsCut(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

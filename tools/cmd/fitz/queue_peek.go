@@ -87,9 +87,10 @@ func infoObject(route string, m fitz.QueueMessageInfo) map[string]any {
 }
 
 type queueCancelCmd struct {
-	Route string `arg:"" help:"queue://realm/area/resource"`
-	ID    uint64 `arg:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
-	Force bool   `help:"Also remove a message that is reserved. Its handler is cancelled at once."`
+	Route    string `arg:"" help:"queue://realm/area/resource"`
+	ID       uint64 `arg:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
+	Force    bool   `help:"Also remove a message that is reserved. Its handler is cancelled at once."`
+	FreeSlot bool   `help:"Free its group, unique key and concurrency slot at once, even if its handler may still run. This also applies to a job that is already cancelled, and without --force to one whose worker has lost its session."`
 }
 
 // Help is the long help text.
@@ -103,7 +104,8 @@ func (c *queueCancelCmd) Run(a *app) error {
 		return err
 	}
 	return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
-		if err := client.Queue().Cancel(ctx, c.Route, c.ID, &fitz.QueueCancelOptions{Force: c.Force}); err != nil {
+		options := &fitz.QueueCancelOptions{Force: c.Force, FreeSlot: c.FreeSlot}
+		if err := client.Queue().Cancel(ctx, c.Route, c.ID, options); err != nil {
 			return err
 		}
 		return a.removed(fmt.Sprintf("cancelled message %d of %s", c.ID, c.Route), messageObject(c.Route, c.ID))

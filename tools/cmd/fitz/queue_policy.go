@@ -150,7 +150,10 @@ type queueInfoCmd struct {
 func (*queueInfoCmd) Help() string {
 	return `A blocked job waits for another with its group or unique key. The gate is open, or names what stops deliveries: paused,
 concurrency, rate or failover. Settings that have their default are left out. An unknown queue is empty. The command needs read
-permission on the queue.`
+permission on the queue.
+
+A stall says why ready or blocked jobs have waited for queue_stall_ms. A held slot belongs to a cancelled job, or to one whose
+worker has lost its session; "fitz queue cancel --free-slot" frees it.`
 }
 
 // Run prints the counts and the policy of a queue.
@@ -178,6 +181,7 @@ func (c *queueInfoCmd) Run(a *app) error {
 			f.object["held_for_ms"] = info.HeldFor.Milliseconds()
 			f.line("held_for", display.Age(info.HeldFor.Seconds()))
 		}
+		f.addWaits(info)
 		if flags := policyFlags(info.Policy); flags != "" {
 			f.line("policy", flags)
 		}
@@ -224,6 +228,12 @@ func heldBy(q adminapi.Queue) string {
 	}
 	if q.Blocked > 0 {
 		reasons = append(reasons, fmt.Sprint(q.Blocked, " blocked"))
+	}
+	if q.HeldSlots > 0 {
+		reasons = append(reasons, counted(q.HeldSlots, "held slot"))
+	}
+	if q.Stall != "" && q.Stall != q.Gate {
+		reasons = append(reasons, "stalled: "+q.Stall)
 	}
 	return strings.Join(reasons, ", ")
 }

@@ -11,10 +11,18 @@ export interface Hold {
   readonly text: string;
 }
 
+function heldSlot({ id, cancelled, expires_in_seconds }: Answers['held_slot'], all: number): Hold {
+  const why = cancelled ? `Job ${id} is cancelled` : `The worker of job ${id} has lost its session`;
+  const others = all > 1 ? ` In all, ${count(all)} slots are held.` : '';
+  const text = `${why}, and the job holds its slot for up to ${duration(expires_in_seconds)}.${others}`;
+  return { tone: 'wait', label: 'held slot', text };
+}
+
 /** Returns what holds up a queue, first what holds up the most. A limit that keeps no job waiting is left out. */
 export function holds(queue: Answers['queue']): Hold[] {
   const { gate, ready, consumers, policy = {}, blocked = 0, held_seconds = 0 } = queue;
   const found: Hold[] = [];
+  if (queue.held_slot) found.push(heldSlot(queue.held_slot, queue.held_slots ?? 1));
   if (gate === 'paused') {
     found.push({ tone: 'wait', label: 'paused', text: 'Nothing is delivered until the queue is resumed.' });
   } else if (ready > 0 && gate === 'concurrency') {
@@ -33,5 +41,6 @@ export function holds(queue: Answers['queue']): Hold[] {
     const text = `Waiting for an earlier job with the same group or unique key.${longest}`;
     found.push({ tone: 'busy', label: `${count(blocked)} blocked`, text });
   }
+  if (queue.stall_message) found.push({ tone: 'bad', label: 'stalled', text: queue.stall_message });
   return found;
 }

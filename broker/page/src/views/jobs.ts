@@ -98,6 +98,15 @@ const purge: Change = {
     'Every job is removed for good: ready, delayed, blocked, reserved and dead ones, and the records of finished ones.',
   destroys: true,
 };
+const overlap = 'A handler that still runs can overlap with the next job.';
+const freeSlot: Change = {
+  path: admin.queueCancelPath,
+  verb: 'Free',
+  done: 'Cancelled',
+  effect: `The job is removed for good, and its group, unique key and concurrency slot are free at once. ${overlap}`,
+  destroys: true,
+};
+const purgeAndFree: Change = { ...purge, effect: `${purge.effect} Every slot is free at once. ${overlap}` };
 const pause: Change = {
   path: admin.queueConfigurePath,
   verb: 'Pause',
@@ -108,9 +117,10 @@ const pause: Change = {
 const resume: Change = { ...pause, verb: 'Resume', done: 'Resumed', effect: 'Its ready jobs are delivered again.' };
 
 /** Returns the message about a change that was made. */
-function report({ path, done }: Change, { count: changed, skipped = 0 }: admin.Answers['changed']): string {
+function report({ path, done }: Change, { count: changed, skipped = 0, freed = 0 }: admin.Answers['changed']): string {
   if (path === admin.queueConfigurePath) return `${done} the queue.`;
   const made = `${done} ${counted(changed, 'job')}.`;
+  if (freed > 0) return `${changed > 0 ? `${made} ` : ''}Freed ${counted(freed, 'slot')}.`;
   if (skipped > 0) return `${made} Skipped ${count(skipped)} whose unique key an unfinished job has.`;
   return changed > 0 ? made : 'Nothing was changed: no job qualified.';
 }
@@ -136,6 +146,11 @@ export class JobsView extends ContentView<Job> {
     all('retry', retry, 'all dead letters', { ids: 'all' });
     all('drop', drop, 'all dead letters', { ids: 'all' });
     all('purge', purge, 'the queue', {});
+    all('purge-free', purgeAndFree, 'the queue and free its slots', { free_slots: 'true' });
+    find('[name=free]', this.panel).addEventListener('click', () => {
+      const id = this.#queue?.held_slot?.id;
+      if (id) void this.#change(freeSlot, `the slot of job ${id}`, { ids: id, free_slots: 'true' });
+    });
     find('[name=pause]', this.panel).addEventListener('click', () => {
       const paused = this.#queue?.policy?.paused === true;
       void this.#change(paused ? resume : pause, 'the queue', { paused: String(!paused) });
@@ -175,6 +190,7 @@ export class JobsView extends ContentView<Job> {
     for (const choice of this.#states) setText(find('b', choice), count(counts[choice.value] ?? 0));
     find('[value=dead] b', this.panel).classList.toggle('alarming', dead > 0);
     for (const name of ['retry', 'drop']) find(`[name=${name}]`, this.panel).hidden = state !== 'dead' || dead === 0;
+    for (const name of ['free', 'purge-free']) find(`[name=${name}]`, this.panel).hidden = !queue?.held_slot;
     setText(find('[name=pause]', this.panel), queue?.policy?.paused ? 'Resume' : 'Pause');
     const settings = { route: this.get('route'), family: this.get('family') };
     find<HTMLAnchorElement>('.other-jobs', this.panel).href = link('finished', settings);
@@ -182,7 +198,7 @@ export class JobsView extends ContentView<Job> {
     this.figure('In per second', count(inRate));
     this.figure('Out per second', count(outRate));
     this.figure('Consumers', count(consumers), consumers === 0 && ready > 0 && queue?.gate !== 'paused');
-    this.figure('Oldest ready job', queue ? oldest(queue) : '–');
+    this.figure('Oldest waiting job', queue ? oldest(queue) : '–');
   }
 
   protected describe(job: Job): Detail {
@@ -226,7 +242,7 @@ export class JobsView extends ContentView<Job> {
     if (job.state === 'completed' || job.state === 'cancelled') return `${it} ${outcome(job)}.`;
     if (job.state !== 'unknown') return `${it} is now ${job.state}.`;
     if (change?.destroys) return `It was ${change.done.toLowerCase()}.`;
-    if ((last.state === 'dead' && change !== retry) || made?.change === purge)
+    if ((last.state === 'dead' && change !== retry) || made?.change.path === purge.path)
       return 'It is no longer in the queue, and has left no record.';
     return `${it} has succeeded, unless someone cancelled or purged it: it has left the queue without a record.`;
   }

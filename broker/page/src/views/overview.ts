@@ -20,6 +20,7 @@ const verdicts = { ok: 'Healthy', warning: 'Needs attention', critical: 'Critica
 const remedies: Record<string, readonly [text: string, href: string]> = {
   dead_letters: ['Show the queues', link('queues', { sort: '-dead' })],
   failing_jobs: ['Show the failing queues', link('queues', { sort: '-failing' })],
+  stalled_jobs: ['Show the queues', link('queues', { sort: '-oldest' })],
   unread_records: ['Show the consumers', link('consumers', { sort: '-retention' })],
   stopped_consumers: ['Show the stopped consumers', link('consumers', { sort: '-state' })],
   slow_clients: ['Show the clients', link('clients')],

@@ -23,8 +23,8 @@ export function flow(queue: Queue, before: (Queue & Flow) | undefined, seconds: 
   };
 }
 
-export function oldest({ ready, oldest_seconds }: Queue): string {
-  return ready > 0 ? duration(oldest_seconds) : '–';
+export function oldest({ ready, blocked = 0, oldest_seconds }: Queue): string {
+  return ready + blocked > 0 ? duration(oldest_seconds) : '–';
 }
 
 type QueueRow = Row<Queue, Flow & Trending>;

@@ -185,6 +185,15 @@ func (b *Backlog) refresh(j *Job) {
 	}
 }
 
+// head returns the first job of a chain that has one.
+func (c *chain) head() *Job {
+	_, head, found := c.running.Min()
+	if !found {
+		_, head, _ = c.others.Min()
+	}
+	return head
+}
+
 // HeldGroup is a group with a blocked job.
 type HeldGroup struct {
 	Name string
@@ -200,11 +209,7 @@ func (q *Queue) HeldGroups(yield func(HeldGroup) bool) {
 	}
 	for e := q.chains.held.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*chain)
-		_, head, found := c.running.Min()
-		if !found {
-			_, head, _ = c.others.Min()
-		}
-		if !yield(HeldGroup{c.name, head, c.running.Len() + c.others.Len(), q.backlog.Env.Clock.Now().Sub(c.since)}) {
+		if !yield(HeldGroup{c.name, c.head(), c.running.Len() + c.others.Len(), q.backlog.Env.Clock.Now().Sub(c.since)}) {
 			return
 		}
 	}

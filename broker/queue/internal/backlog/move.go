@@ -100,6 +100,8 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	switch j.state {
 	case Ready:
 		q.deleteReady(j)
+	case Blocked:
+		q.blockedWith(j).Delete(j)
 	case Dead:
 		q.dead.Delete(j.ID)
 		q.stats.DeadBytes -= j.Charge()
@@ -124,6 +126,8 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	case Ready, Blocked:
 		if to == Ready {
 			q.addReady(j)
+		} else {
+			q.blockedWith(j).Set(j)
 		}
 		if j.LifetimeMs > 0 {
 			j.At = j.Expiry

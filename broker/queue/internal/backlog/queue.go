@@ -43,6 +43,7 @@ type Queue struct {
 	chains     *chains    // nil until a job has a group or a unique key
 	review     *review    // nil unless a changed policy is being applied
 	roomWatch  *roomWatch // nil unless a stream consumer waits for room
+	waiting    *waiting   // nil until a job is blocked or a slot is held
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
 }

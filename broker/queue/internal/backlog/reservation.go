@@ -37,6 +37,7 @@ func (b *Backlog) RemoveHolder(number uint64)         { delete(b.holders, number
 
 // attach counts a reservation for its holder, if it has one.
 func (b *Backlog) attach(j *Job) {
+	b.trackSlot(j)
 	if h := b.holders[j.holder]; h != nil {
 		h.jobs.Load(j.ID, j)
 		if j.Settles() && outcome.Suspect(j.Details) {
@@ -47,6 +48,7 @@ func (b *Backlog) attach(j *Job) {
 
 // detach undoes attach.
 func (b *Backlog) detach(j *Job) {
+	j.Queue.untrackSlot(j)
 	h := b.holders[j.holder]
 	if h == nil {
 		return
@@ -171,6 +173,7 @@ func (b *Backlog) AssignBlame(j *Job) Blame {
 func (b *Backlog) Orphan(j *Job, blame Blame) {
 	b.detach(j)
 	j.holder, j.blame = 0, blame
+	b.trackSlot(j)
 	if j.Settles() && !j.kept {
 		// The worker cancels this handler, if it has started one. An older SDK never reports its buffer,
 		// and may have asked for hours.

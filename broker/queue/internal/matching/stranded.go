@@ -61,13 +61,44 @@ func (x *interest) active(now clock.Instant) bool {
 	if now.Sub(x.seen) < interestLasts {
 		return true
 	}
+	if !x.busy() {
+		return false
+	}
+	x.seen = now
+	return true
+}
+
+// busy reports whether the worker has reserved a job of the selector.
+func (x *interest) busy() bool {
 	for _, j := range x.worker.Held.Jobs().Scan {
 		if x.filed.Selector.Matches(j.Queue.Route) {
-			x.seen = now
 			return true
 		}
 	}
 	return false
+}
+
+// HasWorker reports whether a session has asked for a route's jobs recently, or is busy with a job of
+// a selector that matches it. It also returns how many interests it has walked.
+func (m *Matcher) HasWorker(r pattern.Route) (found bool, walked int) {
+	_, found, walked = m.watch.greatestTaken(r, m.env.Clock.Now())
+	return found, walked
+}
+
+// BusyFor yields each worker that is busy with a job of a wildcard that matches a route, and returns
+// how many interests it has walked.
+func (m *Matcher) BusyFor(r pattern.Route, yield func(*Worker)) (walked int) {
+	var matches subscription.Matches[*interest]
+	for _, index := range m.watch.interests {
+		domain.Match(index, &matches, r, 0, math.MaxUint64)
+		for x := matches.Next(); x != nil; x = matches.Next() {
+			walked++
+			if x.Selector.Wildcard() && x.Value.busy() {
+				yield(x.Value.worker)
+			}
+		}
+	}
+	return walked
 }
 
 // strandedWatch checks the lanes of a family while it has ready jobs with files.

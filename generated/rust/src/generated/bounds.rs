@@ -635,6 +635,9 @@ pub const QUEUE_PROGRESS_BYTES_MAX: u64 = 256;
 /// Ms, per keep_finished, keep_dead and the expires_after of a schedule.
 pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
 
+/// Ms, per wait of a ready or blocked job.
+pub const QUEUE_STALL_MS: u64 = 300000;
+
 /// Records of finished jobs, per family.
 pub const QUEUE_RECORDS_MAX: u64 = 1000000;
 

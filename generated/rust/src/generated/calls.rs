@@ -132,6 +132,7 @@ async fn method_queue_peek(client: &crate::Client, v: &NamedValue) -> Result<Nam
 async fn method_queue_cancel(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueCancelOptions::default();
     let out = match v.get("force") { Some(x) => out.force(x.parse::<bool>()?), None => out };
+    let out = match v.get("free_slot") { Some(x) => out.free_slot(x.parse::<bool>()?), None => out };
     client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -170,6 +171,7 @@ async fn method_queue_info(client: &crate::Client, v: &NamedValue) -> Result<Nam
 async fn method_queue_purge(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueuePurgeOptions::default();
     let out = match v.get("finished_only") { Some(x) => out.finished_only(x.parse::<bool>()?), None => out };
+    let out = match v.get("free_slots") { Some(x) => out.free_slots(x.parse::<bool>()?), None => out };
     let r = client.queue().purge(v.field("route")?.parse::<String>()?, out).await?;
     Ok(NamedValue::text(r))
 }
@@ -443,6 +445,41 @@ fn show_queue_policy(r: crate::QueuePolicy) -> NamedValue {
     ])
 }
 
+fn show_queue_stall_cause(r: crate::QueueStallCause) -> NamedValue {
+    NamedValue::text(match r {
+        crate::QueueStallCause::Paused => "paused",
+        crate::QueueStallCause::Failover => "failover",
+        crate::QueueStallCause::CancelledJob => "cancelled_job",
+        crate::QueueStallCause::LostSession => "lost_session",
+        crate::QueueStallCause::NoWorker => "no_worker",
+        crate::QueueStallCause::Stranded => "stranded",
+        crate::QueueStallCause::Group => "group",
+        crate::QueueStallCause::UniqueKey => "unique_key",
+        crate::QueueStallCause::Concurrency => "concurrency",
+        crate::QueueStallCause::Rate => "rate",
+        crate::QueueStallCause::Priority => "priority",
+        crate::QueueStallCause::Backlog => "backlog",
+    })
+}
+
+fn show_queue_stall(r: crate::QueueStall) -> NamedValue {
+    NamedValue::record([
+        ("cause", show_queue_stall_cause(r.cause)),
+        ("waited", NamedValue::text(r.waited.as_millis())),
+        ("held_by", NamedValue::text(r.held_by)),
+        ("key", NamedValue::text(r.key)),
+    ])
+}
+
+fn show_queue_held_slot(r: crate::QueueHeldSlot) -> NamedValue {
+    NamedValue::record([
+        ("id", NamedValue::text(r.id)),
+        ("cancelled", NamedValue::text(r.cancelled)),
+        ("held_for", NamedValue::text(r.held_for.as_millis())),
+        ("expires_in", NamedValue::text(r.expires_in.as_millis())),
+    ])
+}
+
 fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
     NamedValue::record([
         ("ready", NamedValue::text(r.ready)),
@@ -457,6 +494,11 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("held_group", r.held_group.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("held_by", r.held_by.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("held_for", r.held_for.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
+        ("oldest", r.oldest.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
+        ("ready_stall", r.ready_stall.map_or(NamedValue::Null, |one| show_queue_stall(one))),
+        ("blocked_stall", r.blocked_stall.map_or(NamedValue::Null, |one| show_queue_stall(one))),
+        ("held_slots", r.held_slots.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("held_slot", r.held_slot.map_or(NamedValue::Null, |one| show_queue_held_slot(one))),
     ])
 }
 

@@ -482,6 +482,136 @@ pub(crate) fn decode_queue_policy(r: super::queue::QueuePolicy) -> QueuePolicy {
     }
 }
 
+/// Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum QueueStallCause {
+    /// The queue is paused.
+    Paused,
+    /// They wait until the handlers from before a failover or crash have stopped.
+    Failover,
+    /// A cancelled job still holds the slot that they need.
+    CancelledJob,
+    /// A job whose worker's session has ended holds the slot that they need.
+    LostSession,
+    /// No worker is connected.
+    NoWorker,
+    /// No connected worker can take their large body or attachment.
+    Stranded,
+    /// The first job of their group does not finish.
+    Group,
+    /// An earlier job with their unique key does not finish.
+    UniqueKey,
+    /// As many jobs are running as the concurrency limit allows.
+    Concurrency,
+    /// The rate limit is used up.
+    Rate,
+    /// Jobs with a higher priority go first.
+    Priority,
+    /// The workers are busy with other jobs.
+    Backlog,
+}
+
+impl std::fmt::Display for QueueStallCause {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(match self {
+            Self::Paused => "paused",
+            Self::Failover => "failover",
+            Self::CancelledJob => "cancelled_job",
+            Self::LostSession => "lost_session",
+            Self::NoWorker => "no_worker",
+            Self::Stranded => "stranded",
+            Self::Group => "group",
+            Self::UniqueKey => "unique_key",
+            Self::Concurrency => "concurrency",
+            Self::Rate => "rate",
+            Self::Priority => "priority",
+            Self::Backlog => "backlog",
+        })
+    }
+}
+
+fn decode_queue_stall_cause(v: super::queue::QueueStallCause) -> QueueStallCause {
+    match v {
+        super::queue::QueueStallCause::Paused => QueueStallCause::Paused,
+        super::queue::QueueStallCause::Failover => QueueStallCause::Failover,
+        super::queue::QueueStallCause::CancelledJob => QueueStallCause::CancelledJob,
+        super::queue::QueueStallCause::LostSession => QueueStallCause::LostSession,
+        super::queue::QueueStallCause::NoWorker => QueueStallCause::NoWorker,
+        super::queue::QueueStallCause::Stranded => QueueStallCause::Stranded,
+        super::queue::QueueStallCause::Group => QueueStallCause::Group,
+        super::queue::QueueStallCause::UniqueKey => QueueStallCause::UniqueKey,
+        super::queue::QueueStallCause::Concurrency => QueueStallCause::Concurrency,
+        super::queue::QueueStallCause::Rate => QueueStallCause::Rate,
+        super::queue::QueueStallCause::Priority => QueueStallCause::Priority,
+        super::queue::QueueStallCause::Backlog => QueueStallCause::Backlog,
+    }
+}
+
+/// Jobs that have waited for queue_stall_ms or longer, and why.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueStall {
+    /// Why they wait.
+    pub cause: QueueStallCause,
+    /// How long they have waited. It is a whole number of milliseconds and is never rounded.
+    pub waited: std::time::Duration,
+    /// The ID of the job that they wait for, or 0 if there is none.
+    pub held_by: u64,
+    /// The group or unique key that they share with that job, or empty. The limit is 4096 bytes
+    /// (queue_group_bytes_max).
+    pub key: String,
+}
+
+impl QueueStall {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(cause: QueueStallCause, waited: std::time::Duration, held_by: u64, key: impl Into<String>) -> Self {
+        Self { cause: cause, waited: waited, held_by: held_by, key: key.into() }
+    }
+}
+
+pub(crate) fn decode_queue_stall(r: super::queue::QueueStall) -> QueueStall {
+    QueueStall {
+        cause: self::decode_queue_stall_cause(r.cause),
+        waited: crate::core::options::time(r.waited, 1),
+        held_by: r.held_by,
+        key: r.key,
+    }
+}
+
+/// A reservation that lasts although its job was cancelled or its worker's session has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueHeldSlot {
+    /// The ID of the job. Cancelling it with free_slot ends the reservation.
+    pub id: u64,
+    /// Whether the job was cancelled.
+    pub cancelled: bool,
+    /// How long that has lasted, at most since the broker's start. It is a whole number of milliseconds and is never
+    /// rounded.
+    pub held_for: std::time::Duration,
+    /// How long the reservation still lasts. It is a whole number of milliseconds and is never rounded.
+    pub expires_in: std::time::Duration,
+}
+
+impl QueueHeldSlot {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(id: u64, cancelled: bool, held_for: std::time::Duration, expires_in: std::time::Duration) -> Self {
+        Self { id: id, cancelled: cancelled, held_for: held_for, expires_in: expires_in }
+    }
+}
+
+pub(crate) fn decode_queue_held_slot(r: super::queue::QueueHeldSlot) -> QueueHeldSlot {
+    QueueHeldSlot {
+        id: r.id,
+        cancelled: r.cancelled,
+        held_for: crate::core::options::time(r.held_for, 1),
+        expires_in: crate::core::options::time(r.expires_in, 1),
+    }
+}
+
 /// The result of queue.info.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -511,6 +641,17 @@ pub struct QueueInfo {
     pub held_by: Option<u64>,
     /// How long that has lasted, at most since the broker's start. The broker may leave it unset.
     pub held_for: Option<std::time::Duration>,
+    /// How long its oldest ready or blocked job has been due, if it has one. The broker may leave it unset.
+    pub oldest: Option<std::time::Duration>,
+    /// Why ready jobs have waited for queue_stall_ms, if they have. The broker may leave it unset.
+    pub ready_stall: Option<QueueStall>,
+    /// Why blocked jobs have waited that long, unless ready_stall explains it. The broker may leave it unset.
+    pub blocked_stall: Option<QueueStall>,
+    /// How many reservations last although their job was cancelled or their session has ended, if any. The broker may
+    /// leave it unset.
+    pub held_slots: Option<u64>,
+    /// The one that has lasted longest. The broker may leave it unset.
+    pub held_slot: Option<QueueHeldSlot>,
 }
 
 pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
@@ -527,6 +668,11 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         held_group: r.held_group,
         held_by: r.held_by,
         held_for: r.held_for.map(|one| crate::core::options::time(one, 1)),
+        oldest: r.oldest.map(|one| crate::core::options::time(one, 1)),
+        ready_stall: r.ready_stall.map(|one| self::decode_queue_stall(one)),
+        blocked_stall: r.blocked_stall.map(|one| self::decode_queue_stall(one)),
+        held_slots: r.held_slots,
+        held_slot: r.held_slot.map(|one| self::decode_queue_held_slot(one)),
     }
 }
 
@@ -1787,6 +1933,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueueCancelOptions {
     pub(crate) force: bool,
+    pub(crate) free_slot: bool,
 }
 
 impl QueueCancelOptions {
@@ -1796,6 +1943,15 @@ impl QueueCancelOptions {
     #[must_use]
     pub fn force(mut self, force: bool) -> Self {
         self.force = force;
+        self
+    }
+
+    /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
+    /// applies to a job that is already cancelled, and without force to one whose worker's session has ended. The
+    /// default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+    #[must_use]
+    pub fn free_slot(mut self, free_slot: bool) -> Self {
+        self.free_slot = free_slot;
         self
     }
 }
@@ -1820,6 +1976,7 @@ impl crate::QueueClient {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
                 force: crate::core::method::unless_zero(options.force),
+                free_slot: crate::core::method::unless_zero(options.free_slot),
                 ..Default::default()
             })
         });
@@ -2056,6 +2213,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueuePurgeOptions {
     pub(crate) finished_only: bool,
+    pub(crate) free_slots: bool,
 }
 
 impl QueuePurgeOptions {
@@ -2063,6 +2221,15 @@ impl QueuePurgeOptions {
     #[must_use]
     pub fn finished_only(mut self, finished_only: bool) -> Self {
         self.finished_only = finished_only;
+        self
+    }
+
+    /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+    /// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_endings.
+    #[must_use]
+    pub fn free_slots(mut self, free_slots: bool) -> Self {
+        self.free_slots = free_slots;
         self
     }
 }
@@ -2083,6 +2250,7 @@ impl crate::QueueClient {
             Ok(super::queue::QueuePurgeRequest {
                 route: route.as_ref().to_owned(),
                 finished_only: crate::core::method::unless_zero(options.finished_only),
+                free_slots: crate::core::method::unless_zero(options.free_slots),
                 ..Default::default()
             })
         });

@@ -157,6 +157,63 @@ impl Closed for QueueGate {
     }
 }
 
+/// Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[repr(u8)]
+pub enum QueueStallCause {
+    /// The queue is paused.
+    #[default]
+    Paused = 0,
+    /// They wait until the handlers from before a failover or crash have stopped.
+    Failover = 1,
+    /// A cancelled job still holds the slot that they need.
+    CancelledJob = 2,
+    /// A job whose worker's session has ended holds the slot that they need.
+    LostSession = 3,
+    /// No worker is connected.
+    NoWorker = 4,
+    /// No connected worker can take their large body or attachment.
+    Stranded = 5,
+    /// The first job of their group does not finish.
+    Group = 6,
+    /// An earlier job with their unique key does not finish.
+    UniqueKey = 7,
+    /// As many jobs are running as the concurrency limit allows.
+    Concurrency = 8,
+    /// The rate limit is used up.
+    Rate = 9,
+    /// Jobs with a higher priority go first.
+    Priority = 10,
+    /// The workers are busy with other jobs.
+    Backlog = 11,
+}
+
+impl Closed for QueueStallCause {
+    type Number = u8;
+
+    fn known(number: u8) -> Option<Self> {
+        match number {
+            0 => Some(Self::Paused),
+            1 => Some(Self::Failover),
+            2 => Some(Self::CancelledJob),
+            3 => Some(Self::LostSession),
+            4 => Some(Self::NoWorker),
+            5 => Some(Self::Stranded),
+            6 => Some(Self::Group),
+            7 => Some(Self::UniqueKey),
+            8 => Some(Self::Concurrency),
+            9 => Some(Self::Rate),
+            10 => Some(Self::Priority),
+            11 => Some(Self::Backlog),
+            _ => None,
+        }
+    }
+
+    fn number(self) -> u8 {
+        self as u8
+    }
+}
+
 /// A message and its reservation token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReservedMessage {
@@ -705,6 +762,68 @@ impl Record for QueueJobRecord {
         let result = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let result_dropped = r.flag()?;
         Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, _extensible: () })
+    }
+}
+
+/// Jobs that have waited for queue_stall_ms or longer, and why.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStall {
+    /// Why they wait.
+    pub cause: QueueStallCause,
+    /// How long they have waited; in milliseconds.
+    pub waited: u64,
+    /// The ID of the job that they wait for, or 0 if there is none.
+    pub held_by: u64,
+    /// The group or unique key that they share with that job, or empty; at most queue_group_bytes_max bytes.
+    pub key: String,
+    pub _extensible: (),
+}
+
+impl Record for QueueStall {
+    fn write(&self, w: &mut Writer) {
+        w.field("cause", "").known(self.cause);
+        w.field("waited", "").u64(self.waited);
+        w.field("held_by", "").u64(self.held_by);
+        w.field("key", "queue_group_bytes_max").text(&self.key, bounds::QUEUE_GROUP_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let cause = r.known()?;
+        let waited = r.u64()?;
+        let held_by = r.u64()?;
+        let key = r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?;
+        Ok(Self { cause, waited, held_by, key, _extensible: () })
+    }
+}
+
+/// A reservation that lasts although its job was cancelled or its worker's session has ended.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueHeldSlot {
+    /// The ID of the job. Cancelling it with free_slot ends the reservation.
+    pub id: u64,
+    /// Whether the job was cancelled.
+    pub cancelled: bool,
+    /// How long that has lasted, at most since the broker's start; in milliseconds.
+    pub held_for: u64,
+    /// How long the reservation still lasts; in milliseconds.
+    pub expires_in: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueHeldSlot {
+    fn write(&self, w: &mut Writer) {
+        w.field("id", "").u64(self.id);
+        w.flag(self.cancelled);
+        w.field("held_for", "").u64(self.held_for);
+        w.field("expires_in", "").u64(self.expires_in);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let id = r.u64()?;
+        let cancelled = r.flag()?;
+        let held_for = r.u64()?;
+        let expires_in = r.u64()?;
+        Ok(Self { id, cancelled, held_for, expires_in, _extensible: () })
     }
 }
 
@@ -1841,7 +1960,7 @@ impl Record for QueuePeekReply {
 }
 
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -1851,6 +1970,9 @@ pub struct QueueRemoveRequest {
     /// Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
     /// says so.
     pub force: Option<bool>,
+    /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
+    /// applies to a job that is already cancelled, and without force to one whose worker's session has ended.
+    pub free_slot: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1858,10 +1980,16 @@ impl Record for QueueRemoveRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
-        if self.force.is_some() {
+        if self.force.is_some() || self.free_slot.is_some() {
             w.flag(self.force.is_some());
         }
         if let Some(v) = &self.force {
+            w.flag(*v);
+        }
+        if self.free_slot.is_some() {
+            w.flag(self.free_slot.is_some());
+        }
+        if let Some(v) = &self.free_slot {
             w.flag(*v);
         }
     }
@@ -1870,12 +1998,13 @@ impl Record for QueueRemoveRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let force = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, force, _extensible: () })
+        let free_slot = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, force, free_slot, _extensible: () })
     }
 }
 
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveReply {
     pub _extensible: (),
@@ -2115,7 +2244,7 @@ impl Record for QueueConfigureReply {
 }
 
 /// Read the policy and the counts of a queue.
-/// Rules: Q-63.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueInfoRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -2135,7 +2264,7 @@ impl Record for QueueInfoRequest {
 }
 
 /// Read the policy and the counts of a queue.
-/// Rules: Q-63.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueInfoReply {
     /// Jobs that wait for a consumer.
@@ -2163,6 +2292,16 @@ pub struct QueueInfoReply {
     pub held_by: Option<u64>,
     /// How long that has lasted, at most since the broker's start; in milliseconds.
     pub held_for: Option<u64>,
+    /// How long its oldest ready or blocked job has been due, if it has one; in milliseconds.
+    pub oldest: Option<u64>,
+    /// Why ready jobs have waited for queue_stall_ms, if they have.
+    pub ready_stall: Option<QueueStall>,
+    /// Why blocked jobs have waited that long, unless ready_stall explains it.
+    pub blocked_stall: Option<QueueStall>,
+    /// How many reservations last although their job was cancelled or their session has ended, if any.
+    pub held_slots: Option<u64>,
+    /// The one that has lasted longest.
+    pub held_slot: Option<QueueHeldSlot>,
     pub _extensible: (),
 }
 
@@ -2190,6 +2329,36 @@ impl Record for QueueInfoReply {
         if let Some(v) = &self.held_for {
             w.field("held_for", "").u64(*v);
         }
+        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() {
+            w.flag(self.oldest.is_some());
+        }
+        if let Some(v) = &self.oldest {
+            w.field("oldest", "").u64(*v);
+        }
+        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() {
+            w.flag(self.ready_stall.is_some());
+        }
+        if let Some(v) = &self.ready_stall {
+            v.write(w);
+        }
+        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() {
+            w.flag(self.blocked_stall.is_some());
+        }
+        if let Some(v) = &self.blocked_stall {
+            v.write(w);
+        }
+        if self.held_slots.is_some() || self.held_slot.is_some() {
+            w.flag(self.held_slots.is_some());
+        }
+        if let Some(v) = &self.held_slots {
+            w.field("held_slots", "").u64(*v);
+        }
+        if self.held_slot.is_some() {
+            w.flag(self.held_slot.is_some());
+        }
+        if let Some(v) = &self.held_slot {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -2206,18 +2375,26 @@ impl Record for QueueInfoReply {
         let held_group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let held_by = if r.flag()? { Some(r.u64()?) } else { None };
         let held_for = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, _extensible: () })
+        let oldest = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let ready_stall = if r.more() && r.flag()? { Some(QueueStall::read(r)?) } else { None };
+        let blocked_stall = if r.more() && r.flag()? { Some(QueueStall::read(r)?) } else { None };
+        let held_slots = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let held_slot = if r.more() && r.flag()? { Some(QueueHeldSlot::read(r)?) } else { None };
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, _extensible: () })
     }
 }
 
 /// Remove every message and every record of a queue.
-/// Rules: Q-63.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueuePurgeRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
     /// Remove only the records of finished jobs, and return their number.
     pub finished_only: Option<bool>,
+    /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+    /// handlers may still run.
+    pub free_slots: Option<bool>,
     pub _extensible: (),
 }
 
@@ -2228,17 +2405,24 @@ impl Record for QueuePurgeRequest {
         if let Some(v) = &self.finished_only {
             w.flag(*v);
         }
+        if self.free_slots.is_some() {
+            w.flag(self.free_slots.is_some());
+        }
+        if let Some(v) = &self.free_slots {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let finished_only = if r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, finished_only, _extensible: () })
+        let free_slots = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, finished_only, free_slots, _extensible: () })
     }
 }
 
 /// Remove every message and every record of a queue.
-/// Rules: Q-63.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueuePurgeReply {
     /// How many jobs were removed.
@@ -2969,6 +3153,7 @@ impl Request for QueueRemoveRequest {
     fn needs(&self) -> u64 {
         super::session::capability::JOBS
             | (if self.force.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.free_slot.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 
@@ -3084,6 +3269,7 @@ impl Request for QueuePurgeRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::JOB_CONTROL
+            | (if self.free_slots.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 

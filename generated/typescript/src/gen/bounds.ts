@@ -636,6 +636,9 @@ export const queueProgressBytesMax = 256;
 /** Ms, per keep_finished, keep_dead and the expires_after of a schedule. */
 export const queueKeepMsMax = 31536000000;
 
+/** Ms, per wait of a ready or blocked job. */
+export const queueStallMs = 300000;
+
 /** Records of finished jobs, per family. */
 export const queueRecordsMax = 1000000;
 

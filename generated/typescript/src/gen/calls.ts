@@ -12,6 +12,7 @@ import type {
   QueueBatchSubmission,
   QueueDuplicate,
   QueueEntry,
+  QueueHeldSlot,
   QueueInfo,
   QueueJobRecord,
   QueueKeyLimits,
@@ -19,6 +20,7 @@ import type {
   QueueMessageState,
   QueuePolicy,
   QueueReceipt,
+  QueueStall,
   QueueSubmission,
 } from './queue_methods.js';
 import type { ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt } from './schedule_methods.js';
@@ -63,7 +65,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return all;
   }
   if (name === 'queue.cancel') {
-    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'force') ? { force: v['force'] === 'true' } : {}), signal });
+    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'force') ? { force: v['force'] === 'true' } : {}), ...(Object.hasOwn(v, 'free_slot') ? { freeSlot: v['free_slot'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.read_body') {
@@ -81,7 +83,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueInfo(await $queue(client).info(v['route'] as string, { signal }));
   }
   if (name === 'queue.purge') {
-    const r = await $queue(client).purge(v['route'] as string, { ...(Object.hasOwn(v, 'finished_only') ? { finishedOnly: v['finished_only'] === 'true' } : {}), signal });
+    const r = await $queue(client).purge(v['route'] as string, { ...(Object.hasOwn(v, 'finished_only') ? { finishedOnly: v['finished_only'] === 'true' } : {}), ...(Object.hasOwn(v, 'free_slots') ? { freeSlots: v['free_slots'] === 'true' } : {}), signal });
     return String(r);
   }
   if (name === 'queue.get') {
@@ -243,6 +245,24 @@ function showQueuePolicy(r: QueuePolicy): unknown {
   };
 }
 
+function showQueueStall(r: QueueStall): unknown {
+  return {
+    cause: String(r.cause),
+    waited: String(r.waitedMs),
+    held_by: String(r.heldBy),
+    key: String(r.key),
+  };
+}
+
+function showQueueHeldSlot(r: QueueHeldSlot): unknown {
+  return {
+    id: String(r.id),
+    cancelled: String(r.cancelled),
+    held_for: String(r.heldForMs),
+    expires_in: String(r.expiresInMs),
+  };
+}
+
 function showQueueInfo(r: QueueInfo): unknown {
   return {
     ready: String(r.ready),
@@ -257,6 +277,11 @@ function showQueueInfo(r: QueueInfo): unknown {
     held_group: r.heldGroup === undefined ? null : String(r.heldGroup),
     held_by: r.heldBy === undefined ? null : String(r.heldBy),
     held_for: r.heldForMs === undefined ? null : String(r.heldForMs),
+    oldest: r.oldestMs === undefined ? null : String(r.oldestMs),
+    ready_stall: r.readyStall === undefined ? null : showQueueStall(r.readyStall),
+    blocked_stall: r.blockedStall === undefined ? null : showQueueStall(r.blockedStall),
+    held_slots: r.heldSlots === undefined ? null : String(r.heldSlots),
+    held_slot: r.heldSlot === undefined ? null : showQueueHeldSlot(r.heldSlot),
   };
 }
 

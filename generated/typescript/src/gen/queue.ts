@@ -101,6 +101,35 @@ export const QueueGate = {
 } as const;
 export type QueueGate = (typeof QueueGate)[keyof typeof QueueGate];
 
+/** Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named. */
+export const QueueStallCause = {
+  /** The queue is paused. */
+  paused: 0,
+  /** They wait until the handlers from before a failover or crash have stopped. */
+  failover: 1,
+  /** A cancelled job still holds the slot that they need. */
+  cancelledJob: 2,
+  /** A job whose worker's session has ended holds the slot that they need. */
+  lostSession: 3,
+  /** No worker is connected. */
+  noWorker: 4,
+  /** No connected worker can take their large body or attachment. */
+  stranded: 5,
+  /** The first job of their group does not finish. */
+  group: 6,
+  /** An earlier job with their unique key does not finish. */
+  uniqueKey: 7,
+  /** As many jobs are running as the concurrency limit allows. */
+  concurrency: 8,
+  /** The rate limit is used up. */
+  rate: 9,
+  /** Jobs with a higher priority go first. */
+  priority: 10,
+  /** The workers are busy with other jobs. */
+  backlog: 11,
+} as const;
+export type QueueStallCause = (typeof QueueStallCause)[keyof typeof QueueStallCause];
+
 /** A message and its reservation token. */
 export interface QueueReservedMessage {
   /** The message. */
@@ -600,6 +629,60 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
   const $result = r.bytes(queueResultBytesMax);
   const $resultDropped = r.bool();
   return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped };
+}
+
+/** Jobs that have waited for queue_stall_ms or longer, and why. */
+export interface QueueStall {
+  /** Why they wait. */
+  readonly cause: QueueStallCause;
+  /** How long they have waited; in milliseconds. */
+  readonly waited: bigint;
+  /** The ID of the job that they wait for, or 0 if there is none. */
+  readonly heldBy: bigint;
+  /** The group or unique key that they share with that job, or empty; at most queue_group_bytes_max bytes. */
+  readonly key: string;
+}
+
+export function writeQueueStall(w: Writer, v: QueueStall): void {
+  w.field('cause').u8(w.known(v.cause, QueueStallCause));
+  w.field('waited').u64(v.waited);
+  w.field('held_by').u64(v.heldBy);
+  w.field('key', 'queue_group_bytes_max').text(v.key, queueGroupBytesMax);
+}
+
+export function readQueueStall(r: Reader): QueueStall {
+  const $cause = r.known(r.u8(), QueueStallCause);
+  const $waited = r.u64();
+  const $heldBy = r.u64();
+  const $key = r.text(queueGroupBytesMax);
+  return { cause: $cause, waited: $waited, heldBy: $heldBy, key: $key };
+}
+
+/** A reservation that lasts although its job was cancelled or its worker's session has ended. */
+export interface QueueHeldSlot {
+  /** The ID of the job. Cancelling it with free_slot ends the reservation. */
+  readonly id: bigint;
+  /** Whether the job was cancelled. */
+  readonly cancelled: boolean;
+  /** How long that has lasted, at most since the broker's start; in milliseconds. */
+  readonly heldFor: bigint;
+  /** How long the reservation still lasts; in milliseconds. */
+  readonly expiresIn: bigint;
+}
+
+export function writeQueueHeldSlot(w: Writer, v: QueueHeldSlot): void {
+  w.field('id').u64(v.id);
+  w.bool(v.cancelled);
+  w.field('held_for').u64(v.heldFor);
+  w.field('expires_in').u64(v.expiresIn);
+}
+
+export function readQueueHeldSlot(r: Reader): QueueHeldSlot {
+  const $id = r.u64();
+  const $cancelled = r.bool();
+  const $heldFor = r.u64();
+  const $expiresIn = r.u64();
+  return { id: $id, cancelled: $cancelled, heldFor: $heldFor, expiresIn: $expiresIn };
 }
 
 /** The fields of one entry that need job_control. */
@@ -1731,7 +1814,7 @@ function readQueuePeekReply(r: Reader): QueuePeekReply {
 
 /**
  * Remove a message that is waiting, or with force one that is reserved.
- * Rules: Q-17, Q-52.
+ * Rules: Q-17, Q-52, Q-86.
  */
 export interface QueueRemoveRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -1743,14 +1826,24 @@ export interface QueueRemoveRequest {
    * says so.
    */
   readonly force?: boolean | undefined;
+  /**
+   * Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
+   * to a job that is already cancelled, and without force to one whose worker's session has ended.
+   */
+  readonly freeSlot?: boolean | undefined;
 }
 
 function writeQueueRemoveRequest(w: Writer, v: QueueRemoveRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('message_id').u64(v.messageId);
-  if (v.force !== undefined) {
+  if (v.force !== undefined || v.freeSlot !== undefined) {
     if (w.flag(v.force)) {
       w.bool(v.force);
+    }
+  }
+  if (v.freeSlot !== undefined) {
+    if (w.flag(v.freeSlot)) {
+      w.bool(v.freeSlot);
     }
   }
 }
@@ -1759,12 +1852,13 @@ function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
   const $route = r.route(routeBytesMax);
   const $messageId = r.u64();
   const $force = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, force: $force };
+  const $freeSlot = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, force: $force, freeSlot: $freeSlot };
 }
 
 /**
  * Remove a message that is waiting, or with force one that is reserved.
- * Rules: Q-17, Q-52.
+ * Rules: Q-17, Q-52, Q-86.
  */
 export interface QueueRemoveReply {
 }
@@ -1991,7 +2085,7 @@ function readQueueConfigureReply(r: Reader): QueueConfigureReply {
 
 /**
  * Read the policy and the counts of a queue.
- * Rules: Q-63.
+ * Rules: Q-63, Q-85.
  */
 export interface QueueInfoRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -2009,7 +2103,7 @@ function readQueueInfoRequest(r: Reader): QueueInfoRequest {
 
 /**
  * Read the policy and the counts of a queue.
- * Rules: Q-63.
+ * Rules: Q-63, Q-85.
  */
 export interface QueueInfoReply {
   /** Jobs that wait for a consumer. */
@@ -2039,6 +2133,16 @@ export interface QueueInfoReply {
   readonly heldBy?: bigint | undefined;
   /** How long that has lasted, at most since the broker's start; in milliseconds. */
   readonly heldFor?: bigint | undefined;
+  /** How long its oldest ready or blocked job has been due, if it has one; in milliseconds. */
+  readonly oldest?: bigint | undefined;
+  /** Why ready jobs have waited for queue_stall_ms, if they have. */
+  readonly readyStall?: QueueStall | undefined;
+  /** Why blocked jobs have waited that long, unless ready_stall explains it. */
+  readonly blockedStall?: QueueStall | undefined;
+  /** How many reservations last although their job was cancelled or their session has ended, if any. */
+  readonly heldSlots?: bigint | undefined;
+  /** The one that has lasted longest. */
+  readonly heldSlot?: QueueHeldSlot | undefined;
 }
 
 function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
@@ -2061,6 +2165,31 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   if (w.flag(v.heldFor)) {
     w.field('held_for').u64(v.heldFor);
   }
+  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined) {
+    if (w.flag(v.oldest)) {
+      w.field('oldest').u64(v.oldest);
+    }
+  }
+  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined) {
+    if (w.flag(v.readyStall)) {
+      writeQueueStall(w, v.readyStall);
+    }
+  }
+  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined) {
+    if (w.flag(v.blockedStall)) {
+      writeQueueStall(w, v.blockedStall);
+    }
+  }
+  if (v.heldSlots !== undefined || v.heldSlot !== undefined) {
+    if (w.flag(v.heldSlots)) {
+      w.field('held_slots').u64(v.heldSlots);
+    }
+  }
+  if (v.heldSlot !== undefined) {
+    if (w.flag(v.heldSlot)) {
+      writeQueueHeldSlot(w, v.heldSlot);
+    }
+  }
 }
 
 function readQueueInfoReply(r: Reader): QueueInfoReply {
@@ -2077,18 +2206,28 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $heldGroup = r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $heldBy = r.bool() ? r.u64() : undefined;
   const $heldFor = r.bool() ? r.u64() : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor };
+  const $oldest = r.more && r.bool() ? r.u64() : undefined;
+  const $readyStall = r.more && r.bool() ? readQueueStall(r) : undefined;
+  const $blockedStall = r.more && r.bool() ? readQueueStall(r) : undefined;
+  const $heldSlots = r.more && r.bool() ? r.u64() : undefined;
+  const $heldSlot = r.more && r.bool() ? readQueueHeldSlot(r) : undefined;
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot };
 }
 
 /**
  * Remove every message and every record of a queue.
- * Rules: Q-63.
+ * Rules: Q-63, Q-86.
  */
 export interface QueuePurgeRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
   /** Remove only the records of finished jobs, and return their number. */
   readonly finishedOnly?: boolean | undefined;
+  /**
+   * Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+   * handlers may still run.
+   */
+  readonly freeSlots?: boolean | undefined;
 }
 
 function writeQueuePurgeRequest(w: Writer, v: QueuePurgeRequest): void {
@@ -2096,17 +2235,23 @@ function writeQueuePurgeRequest(w: Writer, v: QueuePurgeRequest): void {
   if (w.flag(v.finishedOnly)) {
     w.bool(v.finishedOnly);
   }
+  if (v.freeSlots !== undefined) {
+    if (w.flag(v.freeSlots)) {
+      w.bool(v.freeSlots);
+    }
+  }
 }
 
 function readQueuePurgeRequest(r: Reader): QueuePurgeRequest {
   const $route = r.route(routeBytesMax);
   const $finishedOnly = r.bool() ? r.bool() : undefined;
-  return { route: $route, finishedOnly: $finishedOnly };
+  const $freeSlots = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, finishedOnly: $finishedOnly, freeSlots: $freeSlots };
 }
 
 /**
  * Remove every message and every record of a queue.
- * Rules: Q-63.
+ * Rules: Q-63, Q-86.
  */
 export interface QueuePurgeReply {
   /** How many jobs were removed. */
@@ -2541,7 +2686,7 @@ export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
  * Remove a message that is waiting, or with force one that is reserved.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
  * queue.message_not_waiting, queue.backend_error.
- * Rules: Q-17, Q-52.
+ * Rules: Q-17, Q-52, Q-86.
  */
 export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   name: 'queue.cancel',
@@ -2550,7 +2695,7 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.force !== undefined ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobs | (request.force !== undefined ? Capability.jobControl : 0n) | (request.freeSlot !== undefined ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueRemoveRequest, readQueueRemoveRequest),
   reply: /* @__PURE__ */ codec(writeQueueRemoveReply, readQueueRemoveReply),
 };
@@ -2610,7 +2755,7 @@ export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureRepl
 /**
  * Read the policy and the counts of a queue.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
- * Rules: Q-63.
+ * Rules: Q-63, Q-85.
  */
 export const queueInfo: Operation<QueueInfoRequest, QueueInfoReply> = {
   name: 'queue.info',
@@ -2627,7 +2772,7 @@ export const queueInfo: Operation<QueueInfoRequest, QueueInfoReply> = {
 /**
  * Remove every message and every record of a queue.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-63.
+ * Rules: Q-63, Q-86.
  */
 export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
   name: 'queue.purge',
@@ -2636,7 +2781,7 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.jobControl,
+  needs: (request) => Capability.jobControl | (request.freeSlots !== undefined ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueuePurgeRequest, readQueuePurgeRequest),
   reply: /* @__PURE__ */ codec(writeQueuePurgeReply, readQueuePurgeReply),
 };

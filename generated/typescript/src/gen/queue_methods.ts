@@ -31,6 +31,7 @@ import {
   type QueueEnqueueRequest,
   type QueueEntry as Wire_QueueEntry,
   type QueueGetRequest,
+  type QueueHeldSlot as Wire_QueueHeldSlot,
   type QueueInfoReply as Wire_QueueInfoReply,
   type QueueInfoRequest,
   type QueueJobRecord as Wire_QueueJobRecord,
@@ -42,6 +43,7 @@ import {
   type QueuePurgeRequest,
   type QueueReadBodyRequest,
   type QueueRemoveRequest,
+  type QueueStall as Wire_QueueStall,
   type QueueWaitRequest,
   queueConfigure,
   queueEnqueue,
@@ -340,6 +342,75 @@ export function decodeQueuePolicy($r: Wire_QueuePolicy): QueuePolicy {
   });
 }
 
+/**
+ * Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.
+ * paused: The queue is paused.
+ * failover: They wait until the handlers from before a failover or crash have stopped.
+ * cancelled_job: A cancelled job still holds the slot that they need.
+ * lost_session: A job whose worker's session has ended holds the slot that they need.
+ * no_worker: No worker is connected.
+ * stranded: No connected worker can take their large body or attachment.
+ * group: The first job of their group does not finish.
+ * unique_key: An earlier job with their unique key does not finish.
+ * concurrency: As many jobs are running as the concurrency limit allows.
+ * rate: The rate limit is used up.
+ * priority: Jobs with a higher priority go first.
+ * backlog: The workers are busy with other jobs.
+ */
+export type QueueStallCause = 'paused' | 'failover' | 'cancelled_job' | 'lost_session' | 'no_worker' | 'stranded' | 'group' | 'unique_key' | 'concurrency' | 'rate' | 'priority' | 'backlog';
+
+/** @internal */
+export const numbersOfQueueStallCause = { paused: 0, failover: 1, cancelled_job: 2, lost_session: 3, no_worker: 4, stranded: 5, group: 6, unique_key: 7, concurrency: 8, rate: 9, priority: 10, backlog: 11 } as const;
+
+/** Jobs that have waited for queue_stall_ms or longer, and why. */
+export interface QueueStall {
+  /** Why they wait. */
+  readonly cause: QueueStallCause;
+  /** How long they have waited. It is a whole number of milliseconds and is never rounded. */
+  readonly waitedMs: number;
+  /** The ID of the job that they wait for, or 0 if there is none. */
+  readonly heldBy: bigint;
+  /**
+   * The group or unique key that they share with that job, or empty. The limit is 4096 bytes (queue_group_bytes_max).
+   */
+  readonly key: string;
+}
+
+/** @internal */
+export function decodeQueueStall($r: Wire_QueueStall): QueueStall {
+  return stringifiable({
+    cause: decodeWord($r.cause, numbersOfQueueStallCause),
+    waitedMs: Number($r.waited) * 1,
+    heldBy: $r.heldBy,
+    key: $r.key,
+  });
+}
+
+/** A reservation that lasts although its job was cancelled or its worker's session has ended. */
+export interface QueueHeldSlot {
+  /** The ID of the job. Cancelling it with free_slot ends the reservation. */
+  readonly id: bigint;
+  /** Whether the job was cancelled. */
+  readonly cancelled: boolean;
+  /**
+   * How long that has lasted, at most since the broker's start. It is a whole number of milliseconds and is never
+   * rounded.
+   */
+  readonly heldForMs: number;
+  /** How long the reservation still lasts. It is a whole number of milliseconds and is never rounded. */
+  readonly expiresInMs: number;
+}
+
+/** @internal */
+export function decodeQueueHeldSlot($r: Wire_QueueHeldSlot): QueueHeldSlot {
+  return stringifiable({
+    id: $r.id,
+    cancelled: $r.cancelled,
+    heldForMs: Number($r.heldFor) * 1,
+    expiresInMs: Number($r.expiresIn) * 1,
+  });
+}
+
 /** The result of queue.info. */
 export interface QueueInfo {
   /** Jobs that wait for a consumer. */
@@ -369,6 +440,19 @@ export interface QueueInfo {
   readonly heldBy: bigint | undefined;
   /** How long that has lasted, at most since the broker's start. The broker may leave it unset. */
   readonly heldForMs: number | undefined;
+  /** How long its oldest ready or blocked job has been due, if it has one. The broker may leave it unset. */
+  readonly oldestMs: number | undefined;
+  /** Why ready jobs have waited for queue_stall_ms, if they have. The broker may leave it unset. */
+  readonly readyStall: QueueStall | undefined;
+  /** Why blocked jobs have waited that long, unless ready_stall explains it. The broker may leave it unset. */
+  readonly blockedStall: QueueStall | undefined;
+  /**
+   * How many reservations last although their job was cancelled or their session has ended, if any. The broker may
+   * leave it unset.
+   */
+  readonly heldSlots: bigint | undefined;
+  /** The one that has lasted longest. The broker may leave it unset. */
+  readonly heldSlot: QueueHeldSlot | undefined;
 }
 
 /** @internal */
@@ -386,6 +470,11 @@ export function decodeQueueInfo($r: Wire_QueueInfoReply): QueueInfo {
     heldGroup: $r.heldGroup,
     heldBy: $r.heldBy,
     heldForMs: $r.heldFor === undefined ? undefined : Number($r.heldFor) * 1,
+    oldestMs: $r.oldest === undefined ? undefined : Number($r.oldest) * 1,
+    readyStall: $r.readyStall === undefined ? undefined : decodeQueueStall($r.readyStall),
+    blockedStall: $r.blockedStall === undefined ? undefined : decodeQueueStall($r.blockedStall),
+    heldSlots: $r.heldSlots,
+    heldSlot: $r.heldSlot === undefined ? undefined : decodeQueueHeldSlot($r.heldSlot),
   });
 }
 
@@ -716,6 +805,12 @@ export interface QueueCancelOptions extends CallOptions {
    * job_control.
    */
   readonly force?: boolean | undefined;
+  /**
+   * Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
+   * to a job that is already cancelled, and without force to one whose worker's session has ended. The default is
+   * false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly freeSlot?: boolean | undefined;
 }
 
 /** The options of queue.read_body. */
@@ -786,6 +881,12 @@ export interface QueueInfoOptions extends CallOptions {
 export interface QueuePurgeOptions extends CallOptions {
   /** Remove only the records of finished jobs, and return their number. The default is false. */
   readonly finishedOnly?: boolean | undefined;
+  /**
+   * Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+   * handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_endings.
+   */
+  readonly freeSlots?: boolean | undefined;
 }
 
 /** The options of queue.get. */
@@ -956,11 +1057,12 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async cancel(route: string, messageId: bigint, options: QueueCancelOptions = {}): Promise<void> {
-    checkOptions(options, ['force', 'signal'], this.#engine);
+    checkOptions(options, ['force', 'freeSlot', 'signal'], this.#engine);
     const $request = (): QueueRemoveRequest => ({
       route: route,
       messageId: messageId,
       force: options.force === undefined ? undefined : unlessZero(options.force),
+      freeSlot: options.freeSlot === undefined ? undefined : unlessZero(options.freeSlot),
     });
     await ask(this.#engine, queueRemove, route, $request, options.signal);
   }
@@ -1045,10 +1147,11 @@ export class QueueMethods {
    * route: The queue.
    */
   async purge(route: string, options: QueuePurgeOptions = {}): Promise<bigint> {
-    checkOptions(options, ['finishedOnly', 'signal'], this.#engine);
+    checkOptions(options, ['finishedOnly', 'freeSlots', 'signal'], this.#engine);
     const $request = (): QueuePurgeRequest => ({
       route: route,
       finishedOnly: options.finishedOnly === undefined ? undefined : unlessZero(options.finishedOnly),
+      freeSlots: options.freeSlots === undefined ? undefined : unlessZero(options.freeSlots),
     });
     const $r = await ask(this.#engine, queuePurge, route, $request, options.signal);
     return $r.count;

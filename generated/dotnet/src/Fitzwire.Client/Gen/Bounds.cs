@@ -645,6 +645,9 @@ internal static class Bounds
     /// <summary>Ms, per keep_finished, keep_dead and the expires_after of a schedule.</summary>
     public const long QueueKeepMsMax = 31536000000;
 
+    /// <summary>Ms, per wait of a ready or blocked job.</summary>
+    public const int QueueStallMs = 300000;
+
     /// <summary>Records of finished jobs, per family.</summary>
     public const int QueueRecordsMax = 1000000;
 

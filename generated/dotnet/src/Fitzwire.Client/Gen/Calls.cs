@@ -49,7 +49,7 @@ public static partial class Methods
         }
         if (name == "queue.cancel")
         {
-            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions { Force = v["force"] is { } _someForce ? Parse<bool>(_someForce) : default(bool) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions { Force = v["force"] is { } _someForce ? Parse<bool>(_someForce) : default(bool), FreeSlot = v["free_slot"] is { } _someFreeSlot ? Parse<bool>(_someFreeSlot) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.read_body")
@@ -72,7 +72,7 @@ public static partial class Methods
         }
         if (name == "queue.purge")
         {
-            var r = await client.Queue.PurgeAsync(Parse<string>(v["route"]!), new QueuePurgeOptions { FinishedOnly = v["finished_only"] is { } _someFinishedOnly ? Parse<bool>(_someFinishedOnly) : default(bool) }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.PurgeAsync(Parse<string>(v["route"]!), new QueuePurgeOptions { FinishedOnly = v["finished_only"] is { } _someFinishedOnly ? Parse<bool>(_someFinishedOnly) : default(bool), FreeSlots = v["free_slots"] is { } _someFreeSlots ? Parse<bool>(_someFreeSlots) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.get")
@@ -280,6 +280,38 @@ public static partial class Methods
         ["keep_dead"] = ShowValue(r.KeepDead),
     };
 
+    private static readonly Dictionary<QueueStallCause, string> WordsOfQueueStallCause = new()
+    {
+        [QueueStallCause.Paused] = "paused",
+        [QueueStallCause.Failover] = "failover",
+        [QueueStallCause.CancelledJob] = "cancelled_job",
+        [QueueStallCause.LostSession] = "lost_session",
+        [QueueStallCause.NoWorker] = "no_worker",
+        [QueueStallCause.Stranded] = "stranded",
+        [QueueStallCause.Group] = "group",
+        [QueueStallCause.UniqueKey] = "unique_key",
+        [QueueStallCause.Concurrency] = "concurrency",
+        [QueueStallCause.Rate] = "rate",
+        [QueueStallCause.Priority] = "priority",
+        [QueueStallCause.Backlog] = "backlog",
+    };
+
+    private static JsonNode Show(QueueStall r) => new JsonObject
+    {
+        ["cause"] = ShowValue(WordsOfQueueStallCause[r.Cause]),
+        ["waited"] = ShowValue(r.Waited),
+        ["held_by"] = ShowValue(r.HeldBy),
+        ["key"] = ShowValue(r.Key),
+    };
+
+    private static JsonNode Show(QueueHeldSlot r) => new JsonObject
+    {
+        ["id"] = ShowValue(r.Id),
+        ["cancelled"] = ShowValue(r.Cancelled),
+        ["held_for"] = ShowValue(r.HeldFor),
+        ["expires_in"] = ShowValue(r.ExpiresIn),
+    };
+
     private static JsonNode Show(QueueInfo r) => new JsonObject
     {
         ["ready"] = ShowValue(r.Ready),
@@ -294,6 +326,11 @@ public static partial class Methods
         ["held_group"] = r.HeldGroup is { } _someHeldGroup ? ShowValue(_someHeldGroup) : null,
         ["held_by"] = r.HeldBy is { } _someHeldBy ? ShowValue(_someHeldBy) : null,
         ["held_for"] = r.HeldFor is { } _someHeldFor ? ShowValue(_someHeldFor) : null,
+        ["oldest"] = r.Oldest is { } _someOldest ? ShowValue(_someOldest) : null,
+        ["ready_stall"] = r.ReadyStall is { } _someReadyStall ? Show(_someReadyStall) : null,
+        ["blocked_stall"] = r.BlockedStall is { } _someBlockedStall ? Show(_someBlockedStall) : null,
+        ["held_slots"] = r.HeldSlots is { } _someHeldSlots ? ShowValue(_someHeldSlots) : null,
+        ["held_slot"] = r.HeldSlot is { } _someHeldSlot ? Show(_someHeldSlot) : null,
     };
 
     private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()

@@ -218,6 +218,64 @@ public sealed record QueuePolicy(bool Paused, uint Concurrency, uint Rate, TimeS
 {
 }
 
+/// <summary>Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.</summary>
+public enum QueueStallCause : byte
+{
+    /// <summary>The queue is paused.</summary>
+    Paused = 0,
+
+    /// <summary>They wait until the handlers from before a failover or crash have stopped.</summary>
+    Failover = 1,
+
+    /// <summary>A cancelled job still holds the slot that they need.</summary>
+    CancelledJob = 2,
+
+    /// <summary>A job whose worker's session has ended holds the slot that they need.</summary>
+    LostSession = 3,
+
+    /// <summary>No worker is connected.</summary>
+    NoWorker = 4,
+
+    /// <summary>No connected worker can take their large body or attachment.</summary>
+    Stranded = 5,
+
+    /// <summary>The first job of their group does not finish.</summary>
+    Group = 6,
+
+    /// <summary>An earlier job with their unique key does not finish.</summary>
+    UniqueKey = 7,
+
+    /// <summary>As many jobs are running as the concurrency limit allows.</summary>
+    Concurrency = 8,
+
+    /// <summary>The rate limit is used up.</summary>
+    Rate = 9,
+
+    /// <summary>Jobs with a higher priority go first.</summary>
+    Priority = 10,
+
+    /// <summary>The workers are busy with other jobs.</summary>
+    Backlog = 11,
+}
+
+/// <summary>Jobs that have waited for queue_stall_ms or longer, and why.</summary>
+/// <param name="Cause">Why they wait.</param>
+/// <param name="Waited">How long they have waited. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="HeldBy">The ID of the job that they wait for, or 0 if there is none.</param>
+/// <param name="Key">The group or unique key that they share with that job, or empty. The limit is 4096 bytes (queue_group_bytes_max).</param>
+public sealed record QueueStall(QueueStallCause Cause, TimeSpan Waited, ulong HeldBy, string Key)
+{
+}
+
+/// <summary>A reservation that lasts although its job was cancelled or its worker's session has ended.</summary>
+/// <param name="Id">The ID of the job. Cancelling it with free_slot ends the reservation.</param>
+/// <param name="Cancelled">Whether the job was cancelled.</param>
+/// <param name="HeldFor">How long that has lasted, at most since the broker's start. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="ExpiresIn">How long the reservation still lasts. It is a whole number of milliseconds and is never rounded.</param>
+public sealed record QueueHeldSlot(ulong Id, bool Cancelled, TimeSpan HeldFor, TimeSpan ExpiresIn)
+{
+}
+
 /// <summary>The result of queue.info.</summary>
 public sealed record QueueInfo
 {
@@ -259,6 +317,28 @@ public sealed record QueueInfo
 
     /// <summary>How long that has lasted, at most since the broker's start. The broker may leave it unset.</summary>
     public TimeSpan? HeldFor { get; init; }
+
+    /// <summary>
+    /// How long its oldest ready or blocked job has been due, if it has one. The broker may leave it unset.
+    /// </summary>
+    public TimeSpan? Oldest { get; init; }
+
+    /// <summary>Why ready jobs have waited for queue_stall_ms, if they have. The broker may leave it unset.</summary>
+    public QueueStall? ReadyStall { get; init; }
+
+    /// <summary>
+    /// Why blocked jobs have waited that long, unless ready_stall explains it. The broker may leave it unset.
+    /// </summary>
+    public QueueStall? BlockedStall { get; init; }
+
+    /// <summary>
+    /// How many reservations last although their job was cancelled or their session has ended, if any. The broker may
+    /// leave it unset.
+    /// </summary>
+    public ulong? HeldSlots { get; init; }
+
+    /// <summary>The one that has lasted longest. The broker may leave it unset.</summary>
+    public QueueHeldSlot? HeldSlot { get; init; }
 }
 
 /// <summary>What has become of a job.</summary>
@@ -1106,6 +1186,13 @@ public sealed record QueueCancelOptions
     /// job_control.
     /// </summary>
     public bool Force { get; init; }
+
+    /// <summary>
+    /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
+    /// applies to a job that is already cancelled, and without force to one whose worker's session has ended. The
+    /// default is false. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+    /// </summary>
+    public bool FreeSlot { get; init; }
 }
 
 public partial class QueueClient
@@ -1131,6 +1218,7 @@ public partial class QueueClient
                 Route = route,
                 MessageId = messageId,
                 Force = Conversions.UnlessZero(options.Force),
+                FreeSlot = Conversions.UnlessZero(options.FreeSlot),
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueRemove, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -1332,6 +1420,13 @@ public sealed record QueuePurgeOptions
 {
     /// <summary>Remove only the records of finished jobs, and return their number. The default is false.</summary>
     public bool FinishedOnly { get; init; }
+
+    /// <summary>
+    /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+    /// handlers may still run. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_endings.
+    /// </summary>
+    public bool FreeSlots { get; init; }
 }
 
 public partial class QueueClient
@@ -1354,6 +1449,7 @@ public partial class QueueClient
             {
                 Route = route,
                 FinishedOnly = Conversions.UnlessZero(options.FinishedOnly),
+                FreeSlots = Conversions.UnlessZero(options.FreeSlots),
             };
         });
         Wire.QueuePurgeReply _reply = await Engine.AskAsync(Wire.Operations.QueuePurge, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2208,8 +2304,14 @@ internal static partial class Conversions
     public static QueuePolicy Decode(Wire.QueuePolicy r) =>
         new QueuePolicy(r.Paused, r.Concurrency, r.Rate, Units.Time(r.RatePeriod, 1), r.Burst, r.GroupConcurrency, r.MaxAttempts, Units.Time(r.FirstBackoff, 1), Units.Time(r.LongestBackoff, 1), Units.Time(r.KeepFinished, 1), Units.Time(r.KeepDead, 1)) {  };
 
+    public static QueueStall Decode(Wire.QueueStall r) =>
+        new QueueStall((QueueStallCause)r.Cause, Units.Time(r.Waited, 1), r.HeldBy, r.Key) {  };
+
+    public static QueueHeldSlot Decode(Wire.QueueHeldSlot r) =>
+        new QueueHeldSlot(r.Id, r.Cancelled, Units.Time(r.HeldFor, 1), Units.Time(r.ExpiresIn, 1)) {  };
+
     public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
-        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?) };
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
         new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?) };

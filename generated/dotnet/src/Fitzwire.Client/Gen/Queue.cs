@@ -88,6 +88,46 @@ internal enum QueueGate : byte
     Failover = 4,
 }
 
+/// <summary>Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.</summary>
+internal enum QueueStallCause : byte
+{
+    /// <summary>The queue is paused.</summary>
+    Paused = 0,
+
+    /// <summary>They wait until the handlers from before a failover or crash have stopped.</summary>
+    Failover = 1,
+
+    /// <summary>A cancelled job still holds the slot that they need.</summary>
+    CancelledJob = 2,
+
+    /// <summary>A job whose worker's session has ended holds the slot that they need.</summary>
+    LostSession = 3,
+
+    /// <summary>No worker is connected.</summary>
+    NoWorker = 4,
+
+    /// <summary>No connected worker can take their large body or attachment.</summary>
+    Stranded = 5,
+
+    /// <summary>The first job of their group does not finish.</summary>
+    Group = 6,
+
+    /// <summary>An earlier job with their unique key does not finish.</summary>
+    UniqueKey = 7,
+
+    /// <summary>As many jobs are running as the concurrency limit allows.</summary>
+    Concurrency = 8,
+
+    /// <summary>The rate limit is used up.</summary>
+    Rate = 9,
+
+    /// <summary>Jobs with a higher priority go first.</summary>
+    Priority = 10,
+
+    /// <summary>The workers are busy with other jobs.</summary>
+    Backlog = 11,
+}
+
 /// <summary>A message and its reservation token.</summary>
 internal sealed record QueueReservedMessage
 {
@@ -766,6 +806,80 @@ internal static partial class Codecs
         byte[] _result = r.Blob(Bounds.QueueResultBytesMax);
         bool _resultDropped = r.Flag();
         return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped };
+    }
+}
+
+/// <summary>Jobs that have waited for queue_stall_ms or longer, and why.</summary>
+internal sealed record QueueStall
+{
+    /// <summary>Why they wait.</summary>
+    public required QueueStallCause Cause { get; init; }
+
+    /// <summary>How long they have waited; in milliseconds.</summary>
+    public required ulong Waited { get; init; }
+
+    /// <summary>The ID of the job that they wait for, or 0 if there is none.</summary>
+    public required ulong HeldBy { get; init; }
+
+    /// <summary>
+    /// The group or unique key that they share with that job, or empty; at most queue_group_bytes_max bytes.
+    /// </summary>
+    public required string Key { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStall(Writer w, QueueStall v)
+    {
+        w.Field("cause", "").U8((byte)w.Known(v.Cause));
+        w.Field("waited", "").U64(v.Waited);
+        w.Field("held_by", "").U64(v.HeldBy);
+        w.Field("key", "queue_group_bytes_max").Text(v.Key, Bounds.QueueGroupBytesMax);
+    }
+
+    public static QueueStall ReadQueueStall(Reader r)
+    {
+        QueueStallCause _cause = r.Known((QueueStallCause)r.U8());
+        ulong _waited = r.U64();
+        ulong _heldBy = r.U64();
+        string _key = r.Text(Bounds.QueueGroupBytesMax);
+        return new() { Cause = _cause, Waited = _waited, HeldBy = _heldBy, Key = _key };
+    }
+}
+
+/// <summary>A reservation that lasts although its job was cancelled or its worker's session has ended.</summary>
+internal sealed record QueueHeldSlot
+{
+    /// <summary>The ID of the job. Cancelling it with free_slot ends the reservation.</summary>
+    public required ulong Id { get; init; }
+
+    /// <summary>Whether the job was cancelled.</summary>
+    public required bool Cancelled { get; init; }
+
+    /// <summary>How long that has lasted, at most since the broker's start; in milliseconds.</summary>
+    public required ulong HeldFor { get; init; }
+
+    /// <summary>How long the reservation still lasts; in milliseconds.</summary>
+    public required ulong ExpiresIn { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueHeldSlot(Writer w, QueueHeldSlot v)
+    {
+        w.Field("id", "").U64(v.Id);
+        w.Flag(v.Cancelled);
+        w.Field("held_for", "").U64(v.HeldFor);
+        w.Field("expires_in", "").U64(v.ExpiresIn);
+    }
+
+    public static QueueHeldSlot ReadQueueHeldSlot(Reader r)
+    {
+        ulong _id = r.U64();
+        bool _cancelled = r.Flag();
+        ulong _heldFor = r.U64();
+        ulong _expiresIn = r.U64();
+        return new() { Id = _id, Cancelled = _cancelled, HeldFor = _heldFor, ExpiresIn = _expiresIn };
     }
 }
 
@@ -2241,7 +2355,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveRequest
 {
@@ -2256,6 +2370,12 @@ internal sealed record QueueRemoveRequest
     /// says so.
     /// </summary>
     public bool? Force { get; init; }
+
+    /// <summary>
+    /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
+    /// applies to a job that is already cancelled, and without force to one whose worker's session has ended.
+    /// </summary>
+    public bool? FreeSlot { get; init; }
 }
 
 internal static partial class Codecs
@@ -2264,10 +2384,15 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
-        if (v.Force is not null) w.Flag(v.Force is not null);
+        if (v.Force is not null || v.FreeSlot is not null) w.Flag(v.Force is not null);
         if (v.Force is { } _force)
         {
             w.Flag(_force);
+        }
+        if (v.FreeSlot is not null) w.Flag(v.FreeSlot is not null);
+        if (v.FreeSlot is { } _freeSlot)
+        {
+            w.Flag(_freeSlot);
         }
     }
 
@@ -2276,13 +2401,14 @@ internal static partial class Codecs
         string _route = r.Route(Bounds.RouteBytesMax);
         ulong _messageId = r.U64();
         bool? _force = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Force = _force };
+        bool? _freeSlot = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Force = _force, FreeSlot = _freeSlot };
     }
 }
 
 /// <summary>
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveReply
 {
@@ -2592,7 +2718,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the policy and the counts of a queue.
-/// Rules: Q-63.
+/// Rules.
 /// </summary>
 internal sealed record QueueInfoRequest
 {
@@ -2616,7 +2742,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the policy and the counts of a queue.
-/// Rules: Q-63.
+/// Rules.
 /// </summary>
 internal sealed record QueueInfoReply
 {
@@ -2658,6 +2784,23 @@ internal sealed record QueueInfoReply
 
     /// <summary>How long that has lasted, at most since the broker's start; in milliseconds.</summary>
     public ulong? HeldFor { get; init; }
+
+    /// <summary>How long its oldest ready or blocked job has been due, if it has one; in milliseconds.</summary>
+    public ulong? Oldest { get; init; }
+
+    /// <summary>Why ready jobs have waited for queue_stall_ms, if they have.</summary>
+    public QueueStall? ReadyStall { get; init; }
+
+    /// <summary>Why blocked jobs have waited that long, unless ready_stall explains it.</summary>
+    public QueueStall? BlockedStall { get; init; }
+
+    /// <summary>
+    /// How many reservations last although their job was cancelled or their session has ended, if any.
+    /// </summary>
+    public ulong? HeldSlots { get; init; }
+
+    /// <summary>The one that has lasted longest.</summary>
+    public QueueHeldSlot? HeldSlot { get; init; }
 }
 
 internal static partial class Codecs
@@ -2689,6 +2832,31 @@ internal static partial class Codecs
         {
             w.Field("held_for", "").U64(_heldFor);
         }
+        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null) w.Flag(v.Oldest is not null);
+        if (v.Oldest is { } _oldest)
+        {
+            w.Field("oldest", "").U64(_oldest);
+        }
+        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null) w.Flag(v.ReadyStall is not null);
+        if (v.ReadyStall is { } _readyStall)
+        {
+            WriteQueueStall(w, _readyStall);
+        }
+        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null) w.Flag(v.BlockedStall is not null);
+        if (v.BlockedStall is { } _blockedStall)
+        {
+            WriteQueueStall(w, _blockedStall);
+        }
+        if (v.HeldSlots is not null || v.HeldSlot is not null) w.Flag(v.HeldSlots is not null);
+        if (v.HeldSlots is { } _heldSlots)
+        {
+            w.Field("held_slots", "").U64(_heldSlots);
+        }
+        if (v.HeldSlot is not null) w.Flag(v.HeldSlot is not null);
+        if (v.HeldSlot is { } _heldSlot)
+        {
+            WriteQueueHeldSlot(w, _heldSlot);
+        }
     }
 
     public static QueueInfoReply ReadQueueInfoReply(Reader r)
@@ -2706,13 +2874,18 @@ internal static partial class Codecs
         string? _heldGroup = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         ulong? _heldBy = r.Flag() ? r.U64() : null;
         ulong? _heldFor = r.Flag() ? r.U64() : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor };
+        ulong? _oldest = r.More && r.Flag() ? r.U64() : null;
+        QueueStall? _readyStall = r.More && r.Flag() ? ReadQueueStall(r) : null;
+        QueueStall? _blockedStall = r.More && r.Flag() ? ReadQueueStall(r) : null;
+        ulong? _heldSlots = r.More && r.Flag() ? r.U64() : null;
+        QueueHeldSlot? _heldSlot = r.More && r.Flag() ? ReadQueueHeldSlot(r) : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot };
     }
 }
 
 /// <summary>
 /// Remove every message and every record of a queue.
-/// Rules: Q-63.
+/// Rules.
 /// </summary>
 internal sealed record QueuePurgeRequest
 {
@@ -2721,6 +2894,12 @@ internal sealed record QueuePurgeRequest
 
     /// <summary>Remove only the records of finished jobs, and return their number.</summary>
     public bool? FinishedOnly { get; init; }
+
+    /// <summary>
+    /// Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+    /// handlers may still run.
+    /// </summary>
+    public bool? FreeSlots { get; init; }
 }
 
 internal static partial class Codecs
@@ -2733,19 +2912,25 @@ internal static partial class Codecs
         {
             w.Flag(_finishedOnly);
         }
+        if (v.FreeSlots is not null) w.Flag(v.FreeSlots is not null);
+        if (v.FreeSlots is { } _freeSlots)
+        {
+            w.Flag(_freeSlots);
+        }
     }
 
     public static QueuePurgeRequest ReadQueuePurgeRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
         bool? _finishedOnly = r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, FinishedOnly = _finishedOnly };
+        bool? _freeSlots = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, FinishedOnly = _finishedOnly, FreeSlots = _freeSlots };
     }
 }
 
 /// <summary>
 /// Remove every message and every record of a queue.
-/// Rules: Q-63.
+/// Rules.
 /// </summary>
 internal sealed record QueuePurgeReply
 {
@@ -3263,7 +3448,7 @@ internal static partial class Operations
     /// Remove a message that is waiting, or with force one that is reserved.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueRemoveRequest, QueueRemoveReply> QueueRemove = new()
     {
@@ -3273,7 +3458,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Force is null ? 0 : Capability.JobControl),
+        Needs = request => Capability.Jobs | (request.Force is null ? 0 : Capability.JobControl) | (request.FreeSlot is null ? 0 : Capability.JobEndings),
         Request = new(Codecs.WriteQueueRemoveRequest, Codecs.ReadQueueRemoveRequest),
         Reply = new(Codecs.WriteQueueRemoveReply, Codecs.ReadQueueRemoveReply),
     };
@@ -3336,7 +3521,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the policy and the counts of a queue.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
-    /// Rules: Q-63.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueInfoRequest, QueueInfoReply> QueueInfo = new()
     {
@@ -3354,7 +3539,7 @@ internal static partial class Operations
     /// <summary>
     /// Remove every message and every record of a queue.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    /// Rules: Q-63.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueuePurgeRequest, QueuePurgeReply> QueuePurge = new()
     {
@@ -3364,7 +3549,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl,
+        Needs = request => Capability.JobControl | (request.FreeSlots is null ? 0 : Capability.JobEndings),
         Request = new(Codecs.WriteQueuePurgeRequest, Codecs.ReadQueuePurgeRequest),
         Reply = new(Codecs.WriteQueuePurgeReply, Codecs.ReadQueuePurgeReply),
     };

@@ -640,6 +640,9 @@ QUEUE_PROGRESS_BYTES_MAX: Final = 256
 QUEUE_KEEP_MS_MAX: Final = 31536000000
 """Ms, per keep_finished, keep_dead and the expires_after of a schedule."""
 
+QUEUE_STALL_MS: Final = 300000
+"""Ms, per wait of a ready or blocked job."""
+
 QUEUE_RECORDS_MAX: Final = 1000000
 """Records of finished jobs, per family."""
 

@@ -13,12 +13,14 @@ from .queue_methods import (
     QueueBatchSubmission,
     QueueDuplicate,
     QueueEntry,
+    QueueHeldSlot,
     QueueInfo,
     QueueJobRecord,
     QueueKeyLimits,
     QueueMessageInfo,
     QueuePolicy,
     QueueReceipt,
+    QueueStall,
     QueueSubmission,
 )
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt
@@ -127,6 +129,24 @@ def show_queue_policy(r: QueuePolicy) -> Any:
     }
 
 
+def show_queue_stall(r: QueueStall) -> Any:
+    return {
+        "cause": r.cause,
+        "waited": str(round(r.waited * 1000)),
+        "held_by": str(r.held_by),
+        "key": r.key,
+    }
+
+
+def show_queue_held_slot(r: QueueHeldSlot) -> Any:
+    return {
+        "id": str(r.id),
+        "cancelled": str(r.cancelled).lower(),
+        "held_for": str(round(r.held_for * 1000)),
+        "expires_in": str(round(r.expires_in * 1000)),
+    }
+
+
 def show_queue_info(r: QueueInfo) -> Any:
     return {
         "ready": str(r.ready),
@@ -141,6 +161,11 @@ def show_queue_info(r: QueueInfo) -> Any:
         "held_group": None if r.held_group is None else r.held_group,
         "held_by": None if r.held_by is None else str(r.held_by),
         "held_for": None if r.held_for is None else str(round(r.held_for * 1000)),
+        "oldest": None if r.oldest is None else str(round(r.oldest * 1000)),
+        "ready_stall": None if r.ready_stall is None else show_queue_stall(r.ready_stall),
+        "blocked_stall": None if r.blocked_stall is None else show_queue_stall(r.blocked_stall),
+        "held_slots": None if r.held_slots is None else str(r.held_slots),
+        "held_slot": None if r.held_slot is None else show_queue_held_slot(r.held_slot),
     }
 
 
@@ -398,6 +423,8 @@ async def call_Queue_cancel(client: Client, v: dict[str, Any]) -> Any:
         given["message_id"] = int(v["message_id"])
     if "force" in v:
         given["force"] = v["force"] == "true"
+    if "free_slot" in v:
+        given["free_slot"] = v["free_slot"] == "true"
     await client.queue.cancel(**given)
 
 
@@ -460,6 +487,8 @@ async def call_Queue_purge(client: Client, v: dict[str, Any]) -> Any:
         given["route"] = v["route"]
     if "finished_only" in v:
         given["finished_only"] = v["finished_only"] == "true"
+    if "free_slots" in v:
+        given["free_slots"] = v["free_slots"] == "true"
     r = await client.queue.purge(**given)
     return str(r)
 

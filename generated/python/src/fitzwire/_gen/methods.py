@@ -9,6 +9,7 @@ from .queue_methods import (
     QueueDuplicate,
     QueueEntry,
     QueueGate,
+    QueueHeldSlot,
     QueueInfo,
     QueueJobRecord,
     QueueJobState,
@@ -17,6 +18,8 @@ from .queue_methods import (
     QueueMessageState,
     QueuePolicy,
     QueueReceipt,
+    QueueStall,
+    QueueStallCause,
     QueueSubmission,
 )
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
@@ -41,6 +44,9 @@ __all__: list[str] = [
     "QueueKeyLimits",
     "QueueGate",
     "QueuePolicy",
+    "QueueStallCause",
+    "QueueStall",
+    "QueueHeldSlot",
     "QueueInfo",
     "QueueJobState",
     "QueueJobRecord",

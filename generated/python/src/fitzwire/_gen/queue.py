@@ -107,6 +107,35 @@ class QueueGate(IntEnum):
     """
 
 
+class QueueStallCause(IntEnum):
+    """Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named."""
+
+    PAUSED = 0
+    """The queue is paused."""
+    FAILOVER = 1
+    """They wait until the handlers from before a failover or crash have stopped."""
+    CANCELLED_JOB = 2
+    """A cancelled job still holds the slot that they need."""
+    LOST_SESSION = 3
+    """A job whose worker's session has ended holds the slot that they need."""
+    NO_WORKER = 4
+    """No worker is connected."""
+    STRANDED = 5
+    """No connected worker can take their large body or attachment."""
+    GROUP = 6
+    """The first job of their group does not finish."""
+    UNIQUE_KEY = 7
+    """An earlier job with their unique key does not finish."""
+    CONCURRENCY = 8
+    """As many jobs are running as the concurrency limit allows."""
+    RATE = 9
+    """The rate limit is used up."""
+    PRIORITY = 10
+    """Jobs with a higher priority go first."""
+    BACKLOG = 11
+    """The workers are busy with other jobs."""
+
+
 @dataclass(slots=True, kw_only=True)
 class QueueReservedMessage:
     """A message and its reservation token."""
@@ -674,6 +703,64 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
         result=_result,
         result_dropped=_result_dropped,
     )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStall:
+    """Jobs that have waited for queue_stall_ms or longer, and why."""
+
+    cause: QueueStallCause
+    """Why they wait."""
+    waited: int
+    """How long they have waited; in milliseconds."""
+    held_by: int
+    """The ID of the job that they wait for, or 0 if there is none."""
+    key: str
+    """The group or unique key that they share with that job, or empty; at most queue_group_bytes_max bytes."""
+
+
+def write_queue_stall(w: Writer, v: QueueStall) -> None:
+    w.field("cause", "").u8(w.known(v.cause, QueueStallCause))
+    w.field("waited", "").u64(v.waited)
+    w.field("held_by", "").u64(v.held_by)
+    w.field("key", "queue_group_bytes_max").text(v.key, QUEUE_GROUP_BYTES_MAX)
+
+
+def read_queue_stall(r: Reader) -> QueueStall:
+    _cause = r.known(r.u8(), QueueStallCause)
+    _waited = r.u64()
+    _held_by = r.u64()
+    _key = r.text(QUEUE_GROUP_BYTES_MAX)
+    return QueueStall(cause=_cause, waited=_waited, held_by=_held_by, key=_key)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueHeldSlot:
+    """A reservation that lasts although its job was cancelled or its worker's session has ended."""
+
+    id: int
+    """The ID of the job. Cancelling it with free_slot ends the reservation."""
+    cancelled: bool
+    """Whether the job was cancelled."""
+    held_for: int
+    """How long that has lasted, at most since the broker's start; in milliseconds."""
+    expires_in: int
+    """How long the reservation still lasts; in milliseconds."""
+
+
+def write_queue_held_slot(w: Writer, v: QueueHeldSlot) -> None:
+    w.field("id", "").u64(v.id)
+    w.flag(v.cancelled)
+    w.field("held_for", "").u64(v.held_for)
+    w.field("expires_in", "").u64(v.expires_in)
+
+
+def read_queue_held_slot(r: Reader) -> QueueHeldSlot:
+    _id = r.u64()
+    _cancelled = r.flag()
+    _held_for = r.u64()
+    _expires_in = r.u64()
+    return QueueHeldSlot(id=_id, cancelled=_cancelled, held_for=_held_for, expires_in=_expires_in)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1845,7 +1932,7 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveRequest:
     """Remove a message that is waiting, or with force one that is reserved.
-    Rules: Q-17, Q-52.
+    Rules: Q-17, Q-52, Q-86.
     """
 
     route: str
@@ -1856,6 +1943,10 @@ class QueueRemoveRequest:
     """Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record
     says so.
     """
+    free_slot: bool | None = None
+    """Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
+    to a job that is already cancelled, and without force to one whose worker's session has ended.
+    """
 
 
 def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
@@ -1864,19 +1955,25 @@ def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
     if v.force is not None:
         w.flag(True)
         w.flag(v.force)
+    elif v.free_slot is not None:
+        w.flag(False)
+    if v.free_slot is not None:
+        w.flag(True)
+        w.flag(v.free_slot)
 
 
 def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _message_id = r.u64()
     _force = r.flag() if r.more and r.flag() else None
-    return QueueRemoveRequest(route=_route, message_id=_message_id, force=_force)
+    _free_slot = r.flag() if r.more and r.flag() else None
+    return QueueRemoveRequest(route=_route, message_id=_message_id, force=_force, free_slot=_free_slot)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveReply:
     """Remove a message that is waiting, or with force one that is reserved.
-    Rules: Q-17, Q-52.
+    Rules: Q-17, Q-52, Q-86.
     """
 
 
@@ -2112,7 +2209,7 @@ def read_queue_configure_reply(r: Reader) -> QueueConfigureReply:
 @dataclass(slots=True, kw_only=True)
 class QueueInfoRequest:
     """Read the policy and the counts of a queue.
-    Rules: Q-63.
+    Rules: Q-63, Q-85.
     """
 
     route: str
@@ -2131,7 +2228,7 @@ def read_queue_info_request(r: Reader) -> QueueInfoRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueInfoReply:
     """Read the policy and the counts of a queue.
-    Rules: Q-63.
+    Rules: Q-63, Q-85.
     """
 
     ready: int
@@ -2160,6 +2257,16 @@ class QueueInfoReply:
     """The ID of the first job of that group."""
     held_for: int | None = None
     """How long that has lasted, at most since the broker's start; in milliseconds."""
+    oldest: int | None = None
+    """How long its oldest ready or blocked job has been due, if it has one; in milliseconds."""
+    ready_stall: QueueStall | None = None
+    """Why ready jobs have waited for queue_stall_ms, if they have."""
+    blocked_stall: QueueStall | None = None
+    """Why blocked jobs have waited that long, unless ready_stall explains it."""
+    held_slots: int | None = None
+    """How many reservations last although their job was cancelled or their session has ended, if any."""
+    held_slot: QueueHeldSlot | None = None
+    """The one that has lasted longest."""
 
 
 def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
@@ -2182,6 +2289,29 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     w.flag(v.held_for is not None)
     if v.held_for is not None:
         w.field("held_for", "").u64(v.held_for)
+    if v.oldest is not None:
+        w.flag(True)
+        w.field("oldest", "").u64(v.oldest)
+    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None:
+        w.flag(False)
+    if v.ready_stall is not None:
+        w.flag(True)
+        write_queue_stall(w, v.ready_stall)
+    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None:
+        w.flag(False)
+    if v.blocked_stall is not None:
+        w.flag(True)
+        write_queue_stall(w, v.blocked_stall)
+    elif v.held_slots is not None or v.held_slot is not None:
+        w.flag(False)
+    if v.held_slots is not None:
+        w.flag(True)
+        w.field("held_slots", "").u64(v.held_slots)
+    elif v.held_slot is not None:
+        w.flag(False)
+    if v.held_slot is not None:
+        w.flag(True)
+        write_queue_held_slot(w, v.held_slot)
 
 
 def read_queue_info_reply(r: Reader) -> QueueInfoReply:
@@ -2198,6 +2328,11 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _held_group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
     _held_by = r.u64() if r.flag() else None
     _held_for = r.u64() if r.flag() else None
+    _oldest = r.u64() if r.more and r.flag() else None
+    _ready_stall = read_queue_stall(r) if r.more and r.flag() else None
+    _blocked_stall = read_queue_stall(r) if r.more and r.flag() else None
+    _held_slots = r.u64() if r.more and r.flag() else None
+    _held_slot = read_queue_held_slot(r) if r.more and r.flag() else None
     return QueueInfoReply(
         ready=_ready,
         delayed=_delayed,
@@ -2211,19 +2346,28 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         held_group=_held_group,
         held_by=_held_by,
         held_for=_held_for,
+        oldest=_oldest,
+        ready_stall=_ready_stall,
+        blocked_stall=_blocked_stall,
+        held_slots=_held_slots,
+        held_slot=_held_slot,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueuePurgeRequest:
     """Remove every message and every record of a queue.
-    Rules: Q-63.
+    Rules: Q-63, Q-86.
     """
 
     route: str
     """The queue; at most route_bytes_max bytes."""
     finished_only: bool | None = None
     """Remove only the records of finished jobs, and return their number."""
+    free_slots: bool | None = None
+    """Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once, even if their
+    handlers may still run.
+    """
 
 
 def write_queue_purge_request(w: Writer, v: QueuePurgeRequest) -> None:
@@ -2231,18 +2375,22 @@ def write_queue_purge_request(w: Writer, v: QueuePurgeRequest) -> None:
     w.flag(v.finished_only is not None)
     if v.finished_only is not None:
         w.flag(v.finished_only)
+    if v.free_slots is not None:
+        w.flag(True)
+        w.flag(v.free_slots)
 
 
 def read_queue_purge_request(r: Reader) -> QueuePurgeRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _finished_only = r.flag() if r.flag() else None
-    return QueuePurgeRequest(route=_route, finished_only=_finished_only)
+    _free_slots = r.flag() if r.more and r.flag() else None
+    return QueuePurgeRequest(route=_route, finished_only=_finished_only, free_slots=_free_slots)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueuePurgeReply:
     """Remove every message and every record of a queue.
-    Rules: Q-63.
+    Rules: Q-63, Q-86.
     """
 
     count: int
@@ -2678,14 +2826,14 @@ QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (0 if request.force is None else Capability.JOB_CONTROL),
+    needs=lambda request: Capability.JOBS | (0 if request.force is None else Capability.JOB_CONTROL) | (0 if request.free_slot is None else Capability.JOB_ENDINGS),
     request=Codec(write=write_queue_remove_request, read=read_queue_remove_request),
     reply=Codec(write=write_queue_remove_reply, read=read_queue_remove_reply),
 )
 """Remove a message that is waiting, or with force one that is reserved.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.message_not_waiting, queue.backend_error.
-Rules: Q-17, Q-52.
+Rules: Q-17, Q-52, Q-86.
 """
 
 QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Operation(
@@ -2750,7 +2898,7 @@ QUEUE_INFO: Final[Operation[QueueInfoRequest, QueueInfoReply]] = Operation(
 )
 """Read the policy and the counts of a queue.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
-Rules: Q-63.
+Rules: Q-63, Q-85.
 """
 
 QUEUE_PURGE: Final[Operation[QueuePurgeRequest, QueuePurgeReply]] = Operation(
@@ -2760,13 +2908,13 @@ QUEUE_PURGE: Final[Operation[QueuePurgeRequest, QueuePurgeReply]] = Operation(
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_CONTROL,
+    needs=lambda request: Capability.JOB_CONTROL | (0 if request.free_slots is None else Capability.JOB_ENDINGS),
     request=Codec(write=write_queue_purge_request, read=read_queue_purge_request),
     reply=Codec(write=write_queue_purge_reply, read=read_queue_purge_reply),
 )
 """Remove every message and every record of a queue.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-Rules: Q-63.
+Rules: Q-63, Q-86.
 """
 
 QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(

@@ -202,7 +202,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size))
 
-    def cancel(self, route: str, message_id: int, *, force: bool | None = False) -> None:
+    def cancel(self, route: str, message_id: int, *, force: bool | None = False, free_slot: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -213,8 +213,12 @@ class BlockingQueueMethods(Domain):
         force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
         job's record says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the
         capability job_control.
+        free_slot: Free the job's group, unique key and concurrency slot at once, even if its handler may still run.
+        It also applies to a job that is already cancelled, and without force to one whose worker's session has
+        ended. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_endings.
         """
-        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force))
+        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force, free_slot=free_slot))
 
     def read_body(self, route: str, message_id: int) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
@@ -274,15 +278,18 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.info(route=route))
 
-    def purge(self, route: str, *, finished_only: bool | None = False) -> int:
+    def purge(self, route: str, *, finished_only: bool | None = False, free_slots: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         finished_only: Remove only the records of finished jobs, and return their number. The default is false.
+        free_slots: Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once,
+        even if their handlers may still run. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         """
-        return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only))
+        return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only, free_slots=free_slots))
 
     def get(self, route: str, message_id: int) -> QueueJobRecord:
         """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its

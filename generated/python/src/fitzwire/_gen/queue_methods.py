@@ -54,6 +54,7 @@ from .queue import (
     QueueEntry as WireQueueEntry,
     QueueGetRequest as WireQueueGetRequest,
     QueueHeader as WireQueueHeader,
+    QueueHeldSlot as WireQueueHeldSlot,
     QueueInfoReply as WireQueueInfoReply,
     QueueInfoRequest as WireQueueInfoRequest,
     QueueJobRecord as WireQueueJobRecord,
@@ -66,6 +67,7 @@ from .queue import (
     QueuePurgeRequest as WireQueuePurgeRequest,
     QueueReadBodyRequest as WireQueueReadBodyRequest,
     QueueRemoveRequest as WireQueueRemoveRequest,
+    QueueStall as WireQueueStall,
     QueueWaitRequest as WireQueueWaitRequest,
 )
 
@@ -405,6 +407,77 @@ def decode_queue_policy(r: WireQueuePolicy) -> QueuePolicy:
 _queue_policy_decode = decode_queue_policy
 
 
+QueueStallCause: TypeAlias = Literal["paused", "failover", "cancelled_job", "lost_session", "no_worker", "stranded", "group", "unique_key", "concurrency", "rate", "priority", "backlog"]
+"""Why jobs have waited for queue_stall_ms or longer. If several causes apply, the first is named.
+paused: The queue is paused.
+failover: They wait until the handlers from before a failover or crash have stopped.
+cancelled_job: A cancelled job still holds the slot that they need.
+lost_session: A job whose worker's session has ended holds the slot that they need.
+no_worker: No worker is connected.
+stranded: No connected worker can take their large body or attachment.
+group: The first job of their group does not finish.
+unique_key: An earlier job with their unique key does not finish.
+concurrency: As many jobs are running as the concurrency limit allows.
+rate: The rate limit is used up.
+priority: Jobs with a higher priority go first.
+backlog: The workers are busy with other jobs.
+"""
+
+
+@_dataclass(frozen=True, slots=True)
+class QueueStall:
+    """Jobs that have waited for queue_stall_ms or longer, and why."""
+
+    cause: QueueStallCause
+    """Why they wait."""
+    waited: Seconds
+    """How long they have waited. It is a whole number of milliseconds and is never rounded."""
+    held_by: int
+    """The ID of the job that they wait for, or 0 if there is none."""
+    key: str
+    """The group or unique key that they share with that job, or empty. The limit is 4096 bytes (queue_group_bytes_max)."""
+
+
+def decode_queue_stall(r: WireQueueStall) -> QueueStall:
+    return QueueStall(
+        cause=_decode_word(r.cause),
+        waited=r.waited / 1000,
+        held_by=r.held_by,
+        key=r.key,
+    )
+
+
+_queue_stall_decode = decode_queue_stall
+
+
+@_dataclass(frozen=True, slots=True)
+class QueueHeldSlot:
+    """A reservation that lasts although its job was cancelled or its worker's session has ended."""
+
+    id: int
+    """The ID of the job. Cancelling it with free_slot ends the reservation."""
+    cancelled: bool
+    """Whether the job was cancelled."""
+    held_for: Seconds
+    """How long that has lasted, at most since the broker's start. It is a whole number of milliseconds and is never
+    rounded.
+    """
+    expires_in: Seconds
+    """How long the reservation still lasts. It is a whole number of milliseconds and is never rounded."""
+
+
+def decode_queue_held_slot(r: WireQueueHeldSlot) -> QueueHeldSlot:
+    return QueueHeldSlot(
+        id=r.id,
+        cancelled=r.cancelled,
+        held_for=r.held_for / 1000,
+        expires_in=r.expires_in / 1000,
+    )
+
+
+_queue_held_slot_decode = decode_queue_held_slot
+
+
 @_dataclass(frozen=True, slots=True, kw_only=True)
 class QueueInfo:
     """The result of queue.info."""
@@ -435,6 +508,18 @@ class QueueInfo:
     """The ID of the first job of that group. The broker may leave it unset."""
     held_for: Seconds | None
     """How long that has lasted, at most since the broker's start. The broker may leave it unset."""
+    oldest: Seconds | None
+    """How long its oldest ready or blocked job has been due, if it has one. The broker may leave it unset."""
+    ready_stall: QueueStall | None
+    """Why ready jobs have waited for queue_stall_ms, if they have. The broker may leave it unset."""
+    blocked_stall: QueueStall | None
+    """Why blocked jobs have waited that long, unless ready_stall explains it. The broker may leave it unset."""
+    held_slots: int | None
+    """How many reservations last although their job was cancelled or their session has ended, if any. The broker may
+    leave it unset.
+    """
+    held_slot: QueueHeldSlot | None
+    """The one that has lasted longest. The broker may leave it unset."""
 
 
 def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
@@ -451,6 +536,11 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         held_group=r.held_group,
         held_by=r.held_by,
         held_for=None if r.held_for is None else r.held_for / 1000,
+        oldest=None if r.oldest is None else r.oldest / 1000,
+        ready_stall=None if r.ready_stall is None else _queue_stall_decode(r.ready_stall),
+        blocked_stall=None if r.blocked_stall is None else _queue_stall_decode(r.blocked_stall),
+        held_slots=r.held_slots,
+        held_slot=None if r.held_slot is None else _queue_held_slot_decode(r.held_slot),
     )
 
 
@@ -791,7 +881,7 @@ class QueueMethods:
             for _one in _page.messages:
                 yield _queue_message_info_decode(_one)
 
-    async def cancel(self, route: str, message_id: int, *, force: bool | None = False) -> None:
+    async def cancel(self, route: str, message_id: int, *, force: bool | None = False, free_slot: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -802,12 +892,17 @@ class QueueMethods:
         force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
         job's record says so. The default is false. Setting it fails with conn.unsupported if the broker lacks the
         capability job_control.
+        free_slot: Free the job's group, unique key and concurrency slot at once, even if its handler may still run.
+        It also applies to a job that is already cancelled, and without force to one whose worker's session has
+        ended. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_endings.
         """
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
                 route=route,
                 message_id=message_id,
                 force=force or None,
+                free_slot=free_slot or None,
             )
         await self._engine.ask(QUEUE_REMOVE, _request)
 
@@ -898,18 +993,22 @@ class QueueMethods:
             )
         return _queue_info_decode(await self._engine.ask(QUEUE_INFO, _request))
 
-    async def purge(self, route: str, *, finished_only: bool | None = False) -> int:
+    async def purge(self, route: str, *, finished_only: bool | None = False, free_slots: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         finished_only: Remove only the records of finished jobs, and return their number. The default is false.
+        free_slots: Also free the groups, unique keys and concurrency slots of running and cancelled jobs at once,
+        even if their handlers may still run. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         """
         with _naming(QUEUE_PURGE, route):
             _request = WireQueuePurgeRequest(
                 route=route,
                 finished_only=finished_only or None,
+                free_slots=free_slots or None,
             )
         _reply = await self._engine.ask(QUEUE_PURGE, _request)
         return _reply.count

@@ -210,6 +210,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["force"]; ok {
 			o.Force = scan[bool](p, x)
 		}
+		if x, ok := v["free_slot"]; ok {
+			o.FreeSlot = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -286,6 +289,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		o := &fitz.QueuePurgeOptions{}
 		if x, ok := v["finished_only"]; ok {
 			o.FinishedOnly = scan[bool](p, x)
+		}
+		if x, ok := v["free_slots"]; ok {
+			o.FreeSlots = scan[bool](p, x)
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -716,6 +722,24 @@ func _showQueuePolicy(r fitz.QueuePolicy) any {
 	return out
 }
 
+func _showQueueStall(r fitz.QueueStall) any {
+	out := map[string]any{}
+	out["cause"] = string(r.Cause)
+	out["waited"] = fmt.Sprint(r.Waited.Milliseconds())
+	out["held_by"] = fmt.Sprint(r.HeldBy)
+	out["key"] = r.Key
+	return out
+}
+
+func _showQueueHeldSlot(r fitz.QueueHeldSlot) any {
+	out := map[string]any{}
+	out["id"] = fmt.Sprint(r.ID)
+	out["cancelled"] = fmt.Sprint(r.Cancelled)
+	out["held_for"] = fmt.Sprint(r.HeldFor.Milliseconds())
+	out["expires_in"] = fmt.Sprint(r.ExpiresIn.Milliseconds())
+	return out
+}
+
 func _showQueueInfo(r fitz.QueueInfo) any {
 	out := map[string]any{}
 	out["ready"] = fmt.Sprint(r.Ready)
@@ -738,6 +762,26 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	out["held_for"] = nil
 	if r.HeldFor != nil {
 		out["held_for"] = fmt.Sprint((*r.HeldFor).Milliseconds())
+	}
+	out["oldest"] = nil
+	if r.Oldest != nil {
+		out["oldest"] = fmt.Sprint((*r.Oldest).Milliseconds())
+	}
+	out["ready_stall"] = nil
+	if r.ReadyStall != nil {
+		out["ready_stall"] = _showQueueStall((*r.ReadyStall))
+	}
+	out["blocked_stall"] = nil
+	if r.BlockedStall != nil {
+		out["blocked_stall"] = _showQueueStall((*r.BlockedStall))
+	}
+	out["held_slots"] = nil
+	if r.HeldSlots != nil {
+		out["held_slots"] = fmt.Sprint((*r.HeldSlots))
+	}
+	out["held_slot"] = nil
+	if r.HeldSlot != nil {
+		out["held_slot"] = _showQueueHeldSlot((*r.HeldSlot))
 	}
 	return out
 }

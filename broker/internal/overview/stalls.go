@@ -1,0 +1,34 @@
+package overview
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// stalledFindings returns the warnings about jobs that have waited for queue_stall_ms, the most
+// important cause first. Stranded jobs have their own finding, which comes sooner.
+func stalledFindings(stalled []queue.Stalled) (found []adminapi.Finding) {
+	byCause := map[wire.QueueStallCause][]queue.Stalled{}
+	for _, s := range stalled {
+		byCause[s.Stall.Cause] = append(byCause[s.Stall.Cause], s)
+	}
+	delete(byCause, wire.QueueStallCauseStranded)
+	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
+		also := fmt.Sprintf("jobs also wait with the cause %v in ", cause)
+		found = append(found, familyFindings(adminapi.FindingKindStalledJobs, also, byCause[cause], describeStalled)...)
+	}
+	return found
+}
+
+func describeStalled(s queue.Stalled) (family uint32, message string) {
+	message = fmt.Sprintf("jobs in %q of family %d have %s", s.Route, s.Family, queue.DescribeStall(s.Stall))
+	if s.Queues > 1 {
+		message += fmt.Sprintf("; %s this problem", counted(uint64(s.Queues-1), "more queue has", "more queues have"))
+	}
+	return s.Family, message
+}

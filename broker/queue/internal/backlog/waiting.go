@@ -1,0 +1,113 @@
+package backlog
+
+import (
+	"cmp"
+	"container/list"
+	"time"
+
+	"github.com/tidwall/btree"
+
+	"github.com/fitzwire/fitz/broker/clock"
+)
+
+// waiting finds what has waited longest in a queue without a walk over its jobs. A queue has
+// it from its first blocked job or held slot on.
+type waiting struct {
+	inGroups, onKeys *btree.BTreeG[*Job] // the blocked jobs with and without a group, by when they were due
+	slots            list.List           // of HeldSlot, the oldest first
+	slotOf           map[*Job]*list.Element
+}
+
+// HeldSlot is a reservation that lasts although its job was cancelled or its holder is gone.
+type HeldSlot struct {
+	Job   *Job
+	Since clock.Instant
+}
+
+func (q *Queue) ownWaiting() *waiting {
+	if q.waiting == nil {
+		dueFirst := func(a, b *Job) bool { return cmp.Or(cmp.Compare(a.DueMs, b.DueMs), cmp.Compare(a.ID, b.ID)) < 0 }
+		q.waiting = &waiting{
+			inGroups: btree.NewBTreeGOptions(dueFirst, btree.Options{NoLocks: true}),
+			onKeys:   btree.NewBTreeGOptions(dueFirst, btree.Options{NoLocks: true}),
+			slotOf:   map[*Job]*list.Element{},
+		}
+	}
+	return q.waiting
+}
+
+// blockedWith returns the index that has a job while it is blocked.
+func (q *Queue) blockedWith(j *Job) *btree.BTreeG[*Job] {
+	if j.Extras().Group == "" {
+		return q.ownWaiting().onKeys
+	}
+	return q.ownWaiting().inGroups
+}
+
+// OldestBlocked yields the blocked job with a group that has been due longest, and the one without.
+func (q *Queue) OldestBlocked(yield func(*Job) bool) {
+	if q.waiting == nil {
+		return
+	}
+	for _, index := range [...]*btree.BTreeG[*Job]{q.waiting.inGroups, q.waiting.onKeys} {
+		if j, found := index.Min(); found && !yield(j) {
+			return
+		}
+	}
+}
+
+// Blocker is the job that a blocked one waits for.
+type Blocker struct {
+	Job     *Job          // nil while a changed policy is being applied
+	Key     string        // the group or unique key that they share
+	InGroup bool          // Key is a group
+	For     time.Duration // since that group last lost its first job, or began to block
+}
+
+// Blocker returns what a blocked job waits for.
+func (j *Job) Blocker() Blocker {
+	q, x := j.Queue, j.Extras()
+	if c := q.chains.groups[x.Group]; !c.admits(j, q.groupWidth()) {
+		return Blocker{c.head(), c.name, true, q.backlog.Env.Clock.Now().Sub(c.since)}
+	}
+	if c := q.chains.unique[x.Unique]; !c.admits(j, 1) {
+		return Blocker{Job: c.head(), Key: c.name}
+	}
+	return Blocker{}
+}
+
+// Unattended reports whether the job is reserved, and its holder is gone.
+func (j *Job) Unattended() bool { return j.state == Reserved && j.holder == 0 }
+
+// trackSlot lists a reservation as a held slot if it has become one.
+func (b *Backlog) trackSlot(j *Job) {
+	if j.state != Stub && !j.Unattended() {
+		return
+	}
+	w := j.Queue.ownWaiting()
+	w.slotOf[j] = w.slots.PushBack(HeldSlot{j, b.Env.Clock.Now()})
+}
+
+// untrackSlot undoes trackSlot.
+func (q *Queue) untrackSlot(j *Job) {
+	w := q.waiting
+	if w == nil || w.slotOf[j] == nil {
+		return
+	}
+	w.slots.Remove(w.slotOf[j])
+	delete(w.slotOf, j)
+}
+
+// HeldSlots returns the number of held slots, and the oldest if there is one.
+func (q *Queue) HeldSlots() (count uint64, oldest HeldSlot) {
+	if q.waiting == nil || q.waiting.slots.Len() == 0 {
+		return 0, oldest
+	}
+	return uint64(q.waiting.slots.Len()), q.waiting.slots.Front().Value.(HeldSlot)
+}
+
+// Attended reports whether a connected worker has reserved one of the queue's jobs.
+func (q *Queue) Attended() bool {
+	held, _ := q.HeldSlots()
+	return q.Count(Reserved)+q.Count(Stub) > held
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+// addWaits adds how long the jobs of a queue have waited, and what holds them up.
+func (f *facts) addWaits(info fitz.QueueInfo) {
+	if info.Oldest != nil {
+		f.object["oldest_ms"] = info.Oldest.Milliseconds()
+		f.line("oldest", display.Age(info.Oldest.Seconds()))
+	}
+	f.addStall("ready_stall", info.ReadyStall)
+	f.addStall("blocked_stall", info.BlockedStall)
+	if slot := info.HeldSlot; slot != nil && info.HeldSlots != nil {
+		f.add("held_slots", *info.HeldSlots)
+		f.object["held_slot"] = map[string]any{
+			"id": strconv.FormatUint(slot.ID, 10), "cancelled": slot.Cancelled,
+			"held_for_ms": slot.HeldFor.Milliseconds(), "expires_in_ms": slot.ExpiresIn.Milliseconds(),
+		}
+		why := "without a session"
+		if slot.Cancelled {
+			why = "cancelled"
+		}
+		f.line("held_slot", fmt.Sprintf("job %d, %s for %s, expires in %s",
+			slot.ID, why, display.Age(slot.HeldFor.Seconds()), display.Age(slot.ExpiresIn.Seconds())))
+	}
+}
+
+func (f *facts) addStall(name string, s *fitz.QueueStall) {
+	if s == nil {
+		return
+	}
+	object := map[string]any{"cause": s.Cause, "waited_ms": s.Waited.Milliseconds()}
+	text := fmt.Sprintf("%v for %s", s.Cause, display.Age(s.Waited.Seconds()))
+	if s.HeldBy != 0 {
+		object["held_by"] = strconv.FormatUint(s.HeldBy, 10)
+		text += fmt.Sprint(", behind job ", s.HeldBy)
+	}
+	if s.Key != "" {
+		object["key"] = s.Key
+		text += " of " + s.Key
+	}
+	f.object[name] = object
+	f.line(name, text)
+}
