@@ -3090,6 +3090,42 @@
     put: |-
       (h.holder == id || fault("kv.any-holder")) &&
 
+- id: kv.any-writer-keeps-hold
+  side: broker
+  breaks: [K-64]
+  what: lets another holder change the value of a held key
+  killed_by: [KV-HOLD-UPDATE]
+  edits:
+  - file: broker/kv/write.go
+    find: |-
+      case w.holder != nil &&
+    put: |-
+      case w.holder != nil && !fault("kv.any-writer-keeps-hold") &&
+
+- id: kv.permanent-in-silence
+  side: broker
+  breaks: [K-65]
+  what: tells nobody that a key has become permanent
+  killed_by: [KV-HOLD-UPDATE]
+  edits:
+  - file: broker/kv/permanent.go
+    find: |-
+      if !s.Wants(wire.CapKVUpdates) {
+    put: |-
+      if !s.Wants(wire.CapKVUpdates) || fault("kv.permanent-in-silence") {
+
+- id: kv.every-page-is-last
+  side: broker
+  breaks: [K-55]
+  what: does not say that further pages of changes follow
+  killed_by: [KV-SDK-CHANGES-PAGES]
+  edits:
+  - file: broker/kv/changes.go
+    find: |-
+      HasMore: next.pagesLeft > 0}
+    put: |-
+      HasMore: next.pagesLeft > 0 && !fault("kv.every-page-is-last")}
+
 - id: kv.extend-ignored
   side: broker
   breaks: [K-61, K-63]

@@ -1052,7 +1052,7 @@ bounds:
      because: "The broker never issues a longer cursor."}
   kv_changes_page_max:
     {default: 4096, unit: "keys", scope: "115 reply", chosen_by: local, reaction: end_page,
-     beyond: "the reply is a reset",
+     beyond: "the reply is one of several pages if the request allows that, and otherwise a reset",
      because: "A part of the changes could show half of a transaction."}
   kv_hold_ms_max:
     {default: 3600000, unit: "ms", scope: "118", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],

@@ -297,10 +297,13 @@ clauses:
   K-52: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestGetMany}, {test: broker/kv TestGetManyEndsWithItsReply}]}
   K-53: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestIncrement}, {test: broker/kv TestHeldKeyReportsItsEnd}, {test: broker/kv TestIncrementKeepsExpiryAndAttachment}, {test: broker/commit TestIncrementInACommit}]}
   K-54: {proof: [{scenario: kv/KV-INCREMENT}, {test: broker/kv TestTTLInATransaction}]}
+  K-55: {proof: [{scenario: kv/KV-SDK-CHANGES-PAGES}, {test: broker/kv TestLargeTransactionComesInPages}, {test: broker/kv TestPagesShowOneMoment}, {test: broker/kv TestWatcherThatCannotCatchUpScans}, {test: broker/kv TestPagesAreForgottenWithAge}]}
   K-60: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestClaimsAreServedInTurn}, {test: broker/kv TestResentHold}, {test: broker/kv TestLongWaitsKeepTheirPlace}, {test: broker/kv TestHeldKeyReportsItsEnd}, {test: broker/kv TestEveryRemovalServesTheNextClaim}, {test: broker/cluster TestHeldKeyWaitsForEveryNodeAndOutlastsAFailover}]}
   K-61: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestExtend}, {test: broker/kv TestAnyWriteEndsAHold}]}
   K-62: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestRelease}, {test: broker/kv TestHoldsOnAFullDisk}]}
   K-63: {proof: [{scenario: kv/KV-HOLD}, {test: broker/kv TestEachLifetimeCountsAfresh}, {test: broker/kv TestHoldersNeverOverlapUnderPowerCuts}, {test: broker/cluster TestSimulation}, {test: broker/commit TestCheckFencesWithAHeldKey}, {test: broker/cluster TestReplacedLeaderExtendsNoHeldKey}, {test: broker/internal/e2e TestHeldKeyCountsFromTheTakeover}]}
+  K-64: {proof: [{scenario: kv/KV-HOLD-UPDATE}, {test: broker/kv TestHolderChangesItsValue}, {test: broker/kv TestOnlyTheHolderKeepsTheHold}]}
+  K-65: {proof: [{scenario: kv/KV-HOLD-UPDATE}, {test: broker/kv TestPermanentKeyIsReported}]}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
@@ -308,9 +311,9 @@ clauses:
   K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
   K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
-  K-37: {proof: [{scenario: kv/KV-SDK-CHANGES}, {scenario: kv/KV-SDK-CHANGES-RESET}]}
+  K-37: {proof: [{scenario: kv/KV-SDK-CHANGES}, {scenario: kv/KV-SDK-CHANGES-RESET}, {scenario: kv/KV-SDK-CHANGES-PAGES}]}
   K-38: {proof: [{scenario: kv/KV-SDK-MANY}, {scenario: kv/KV-SDK-INCREMENT}, {scenario: client/CONTROL-OLD-BROKER}]}
-  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: kv/KV-SDK-HOLD-OUTAGE}, {scenario: kv/KV-SDK-HOLD-BUSY}, {scenario: client/CONTROL-OLD-BROKER}]}
+  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: kv/KV-SDK-HOLD-OUTAGE}, {scenario: kv/KV-SDK-HOLD-BUSY}, {scenario: kv/KV-SDK-HOLD-UPDATE}, {scenario: client/CONTROL-OLD-BROKER}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}

@@ -174,6 +174,7 @@ telemetry:                          # what traces, metrics and events are called
     lease_release_failed: {name: fitz.lease.release_failed, doc: "A lease ended locally, and the broker may not know."}
     lease_late_grant: {name: fitz.lease.late_grant, doc: A grant arrived for an abandoned request and is released.}
     lease_leaked: {name: fitz.lease.leaked, doc: "A lease is still held, but the program no longer references it."}
+    kv_key_permanent: {name: fitz.kv.key_permanent, doc: "A key that the client held or waits for has no holder and no TTL, so nobody can hold it until it is deleted."}
     subscription_lost: {name: fitz.subscription.lost, doc: A subscription ended or has a gap; the count is how many notifications were dropped.}
     observer_state: {name: fitz.observer.state, doc: An observer changed state; the error gives the cause.}
     rpc_handler_failed: {name: fitz.rpc.handler_failed, doc: A handler failed or panicked; the error is the handler's.}

@@ -14,13 +14,14 @@ import (
 )
 
 // changesRoom is the bytes that a reply has for its changes.
-var changesRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.KVChangesReply{Cursor: make([]byte, cursorSize)}))
+var changesRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.KVChangesReply{Cursor: make([]byte, cursorSize), More: true, HasMore: true}))
 
 // watcher is one CHANGES with a valid cursor.
 type watcher struct {
 	waiter
-	journal *journal
-	seen    uint64 // the number in its cursor
+	journal  *journal
+	position // in its cursor
+	paged    bool
 }
 
 // Changes returns the keys of a prefix that have changed since a cursor, and waits for one (K-50, K-51).
@@ -32,7 +33,8 @@ func (d *Domain) Changes(s peer.Session, call peer.Call, r pattern.Route, req wi
 			f.ReplyError(s, call, wire.CodeKVBusy, "kv_watched_bytes_max is reached; watch fewer prefixes, or raise the limit")
 			return
 		}
-		seen, issued := j.locate(req.Cursor)
+		j.paged = j.paged || req.Paged
+		from, issued := j.locate(req.Cursor)
 		if !issued {
 			if len(req.Cursor) > 0 {
 				d.metrics.WatchResetsTotal.Inc()
@@ -40,8 +42,9 @@ func (d *Domain) Changes(s peer.Session, call peer.Call, r pattern.Route, req wi
 			s.Reply(call, j.reset())
 			return
 		}
-		w := &watcher{waiter: waiter{session: s, call: call, deadline: now.Add(domain.Ms(int64(req.EffectiveWait())))}, journal: j, seen: seen}
-		if seen < j.last {
+		w := &watcher{waiter: waiter{session: s, call: call, deadline: now.Add(domain.Ms(int64(req.EffectiveWait())))}, journal: j}
+		w.position, w.paged = from, req.Paged
+		if from.seen < j.last {
 			f.answerWatcher(w, &news{})
 		} else {
 			f.watch(w)
@@ -50,7 +53,7 @@ func (d *Domain) Changes(s peer.Session, call peer.Call, r pattern.Route, req wi
 }
 
 func (j *journal) reset() []byte {
-	return domain.Encode(&wire.KVChangesReply{Cursor: j.cursor(j.last), Reset: true})
+	return domain.Encode(&wire.KVChangesReply{Cursor: j.cursor(position{seen: j.last}), Reset: true})
 }
 
 // watch parks a watcher that has seen every change.
@@ -88,28 +91,33 @@ func (f *family) wakeWatchers() {
 type news struct {
 	question question
 	reply    []byte // nil: it has a large value that they cannot fetch
+	reset    bool   // they must scan instead
 }
 
 type question struct {
-	journal  *journal
-	seen     uint64
-	transfer bool
+	journal         *journal
+	from            position
+	paged, transfer bool
 }
 
 func (f *family) answerWatcher(w *watcher, shared *news) {
 	j := w.journal
 	if w.seen < j.forgotten {
-		f.domain.metrics.WatchResetsTotal.Inc()
-		w.session.Reply(w.call, j.reset())
+		f.resetWatcher(w)
 		return
 	}
 	// Replies to parked requests are outside the session's budget. One that does not read asks again when it does.
 	if w.call.Parked && w.session.Congested() {
-		w.session.Reply(w.call, domain.Encode(&wire.KVChangesReply{Cursor: j.cursor(w.seen)}))
+		w.session.Reply(w.call, domain.Encode(&wire.KVChangesReply{Cursor: j.cursor(w.position)}))
 		return
 	}
-	if q := (question{j, w.seen, w.session.Wants(wire.CapTransfer)}); q != shared.question {
-		*shared = news{q, f.encodeChanges(w)}
+	if q := (question{j, w.position, w.paged, w.session.Wants(wire.CapTransfer)}); q != shared.question {
+		p, next, ok := j.nextPage(w.position, w.paged)
+		*shared = news{q, f.encodeChanges(w, p.changes, next), !ok}
+	}
+	if shared.reset {
+		f.resetWatcher(w)
+		return
 	}
 	if shared.reply == nil {
 		f.ReplyError(w.session, w.call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
@@ -118,15 +126,16 @@ func (f *family) answerWatcher(w *watcher, shared *news) {
 	w.session.Reply(w.call, shared.reply)
 }
 
+func (f *family) resetWatcher(w *watcher) {
+	f.domain.metrics.WatchResetsTotal.Inc()
+	w.session.Reply(w.call, w.journal.reset())
+}
+
 // encodeChanges returns the reply to a watcher, or nil if its session cannot fetch a value.
-func (f *family) encodeChanges(w *watcher) []byte {
+func (f *family) encodeChanges(w *watcher, changes []*change, next position) []byte {
 	j := w.journal
-	var changes []*change
-	for e := j.changes.Back(); e != nil && e.Value.(*change).number > w.seen; e = e.Prev() {
-		changes = append(changes, e.Value.(*change))
-	}
 	slices.SortFunc(changes, func(a, b *change) int { return bytes.Compare(a.key, b.key) })
-	reply := wire.KVChangesReply{Cursor: j.cursor(j.last)}
+	reply := wire.KVChangesReply{Cursor: j.cursor(next), More: next.pagesLeft > 0, HasMore: next.pagesLeft > 0}
 	for _, c := range changes {
 		key, r := c.key[j.start:], f.domain.live(c.row)
 		if !r.present() {

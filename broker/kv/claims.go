@@ -20,12 +20,15 @@ type claim struct {
 	insert *write
 	hold   *hold // that it asks for
 	place  *list.Element
+
+	warnedAfter uint64 // the vacancies of its key plus one, when it was told that the key is permanent
 }
 
 // claims is the line for one key. A holder is in it at most once.
 type claims struct {
-	line     list.List
-	byHolder map[holder]*claim
+	line      list.List
+	byHolder  map[holder]*claim
+	vacancies uint64 // how often the key has become absent
 }
 
 // of returns the claim of a holder, or nil. The line may be nil.
@@ -83,6 +86,9 @@ func (f *family) admitClaim(c *claim, full string) {
 	cell.noteVacancy(f.domain.live(cell.row))
 	f.serveClaims(cell.keyspace)
 	if cell.claims.of(c.hold.holder) == c {
+		if f.isPermanent(cell) && c.deadline > f.Clock.Now() {
+			cell.claims.warn(c)
+		}
 		f.await(&c.waiter)
 	}
 }
@@ -93,13 +99,14 @@ func (f *family) holdAgain(c *claim, h *hold) {
 		f.ReplyError(c.session, c.call, wire.CodeKVInvalidRoute, fmt.Sprintf("this holder holds the key with a ttl of %d ms", h.duration.Milliseconds()))
 		return
 	}
+	h.contact = f.holds.contactOf(c.session)
 	answer := func(call peer.Call) {
 		if f.heldBy(h.route.Path(), h.key, h.holder) != h {
 			f.ReplyError(c.session, call, wire.CodeKVKeyExists, "the key was written while it was being inserted")
 			return
 		}
 		h.restart(f.Clock.Now())
-		c.session.Reply(call, domain.Encode(&wire.KVHoldReply{Version: h.version}))
+		c.session.Reply(call, domain.Encode(&wire.KVHoldReply{Version: h.token}))
 	}
 	if h.durable() {
 		answer(c.call)
@@ -116,7 +123,7 @@ func (f *family) joinLine(c *claim) {
 	}
 	l := cell.claims
 	if earlier := l.of(id); earlier != nil {
-		c.place = l.line.InsertAfter(c, earlier.place)
+		c.place, c.warnedAfter = l.line.InsertAfter(c, earlier.place), earlier.warnedAfter
 		f.fail(&earlier.waiter, wire.CodeKVKeyExists, "a later HOLD of this holder waits in its place")
 	} else {
 		c.place = l.line.PushBack(c)
@@ -147,6 +154,7 @@ func (c *cell) noteVacancy(r row) {
 	if c.claims == nil || r.present() {
 		return
 	}
+	c.claims.vacancies++
 	if c.keyspace.vacant == nil {
 		c.keyspace.vacant = map[*cell]struct{}{}
 	}
@@ -183,6 +191,7 @@ func (f *family) grant(c *claim) {
 	}
 	var batch store.Batch
 	h.version = f.apply(&batch, w)
+	h.token, h.contact = h.version, f.holds.contactOf(c.session)
 	batch.Set(keyIn(store.KVHolds, h.key), h.encode())
 	f.holds.add(h)
 	pending := f.Hold(c.session, c.call)
@@ -192,7 +201,7 @@ func (f *family) grant(c *claim) {
 			h.until = f.Clock.Now().Add(h.duration)
 			f.holds.wheel.Add(h)
 		}
-		pending.Reply(domain.Encode(&wire.KVHoldReply{Version: h.version}))
+		pending.Reply(domain.Encode(&wire.KVHoldReply{Version: h.token}))
 		f.publish(w)
 		f.notify(w.route, 1)
 	})

@@ -25,6 +25,7 @@ const (
 
 const (
 	textOccupied     = "another read-write transaction holds the route"
+	textHoldLost     = "this holder does not hold the key: it has expired, or was released, written or deleted"
 	textKeyExists    = "the key already exists"
 	textRouteTooLong = "too_long: with its scheme the route exceeds route_bytes_max" // NOTIFY has the scheme
 )
@@ -53,7 +54,8 @@ type family struct {
 func newFamily(d *Domain) *family {
 	f := &family{
 		domain: d, rows: rows{reader: d.Store.Reader}, keyspaces: map[string]*keyspace{}, sweeper: sweeper{earliest: noExpiry},
-		sessions: map[uint64][]*transaction{}, holds: holds{byKey: index[*hold]{}}, journals: journals{byPrefix: index[*journal]{}},
+		sessions: map[uint64][]*transaction{}, journals: journals{byPrefix: index[*journal]{}},
+		holds:   holds{byKey: index[*hold]{}, contacts: map[uint64]*contact{}},
 		waiters: waiters{sessions: map[uint64]map[*waiter]struct{}{}},
 	}
 	f.doneVersion.Store(d.versions.highest())
@@ -189,6 +191,7 @@ func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
 	k.unfinished++
 	for _, c := range k.cells {
 		c.follow(t)
+		f.warnClaims(c)
 	}
 	request := f.Hold(t.session, call)
 	f.Submit(batch, within(t.persistence == wire.KVPersistenceSync), func() {
@@ -295,6 +298,7 @@ func (f *family) Serve(now clock.Instant) {
 
 // Drop is part of domain.DurableFamily.
 func (f *family) Drop(session uint64) {
+	f.holds.dropContact(session)
 	for w := range f.waiters.sessions[session] { // first, so that the end of a transaction gives them no key
 		f.dismiss(w)
 	}

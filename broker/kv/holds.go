@@ -15,8 +15,8 @@ import (
 )
 
 // A held key is an ordinary row with a mark in store.KVHolds, which every change of the key removes
-// in the same batch. The marks are in memory too, in the commit order. Only memory knows when a hold
-// ends: each lifetime counts the duration afresh, so no wall clock is involved (K-63).
+// in the same batch, except for its holder's (K-64). The marks are in memory too, in the commit order. Only
+// memory knows when a hold ends: each lifetime counts the duration afresh, so no wall clock is involved (K-63).
 
 // holder identifies one attempt to hold a key.
 type holder = [16]byte
@@ -24,8 +24,10 @@ type holder = [16]byte
 type hold struct {
 	route    pattern.Route
 	key      []byte // in store.KVRows
-	version  uint64
+	version  uint64 // of its row
+	token    uint64 // the version that HOLD has returned
 	holder   holder
+	contact  *contact // nil until the holder is heard from in this lifetime
 	duration time.Duration
 
 	until   clock.Instant // clock.Never until its insert is durable
@@ -43,18 +45,27 @@ func (h *hold) restart(now clock.Instant) { h.until = max(h.until, now.Add(h.dur
 func (h *hold) charge() int64 { return int64(len(h.key)) + domain.CommandOverhead }
 
 func (h *hold) encode() []byte {
-	return append(store.AppendNumbers(nil, h.version, uint64(h.duration.Milliseconds())), h.holder[:]...)
+	stored := append(store.AppendNumbers(nil, h.version, uint64(h.duration.Milliseconds())), h.holder[:]...)
+	if h.token != h.version {
+		stored = store.AppendNumbers(stored, h.token)
+	}
+	return stored
 }
 
 // decodeHold returns nil for a malformed row.
 func decodeHold(k store.Key, value []byte) *hold {
 	var version, ms uint64
 	id, complete := store.ReadNumbers(value, &version, &ms)
+	token := version
+	if len(id) > len(holder{}) {
+		rest, hasToken := store.ReadNumbers(id[len(holder{}):], &token)
+		id, complete = id[:len(holder{})], complete && hasToken && len(rest) == 0 && token < version
+	}
 	r, valid := domain.RouteOf(&route.KV, k.Name)
-	if !complete || !valid || len(id) != len(holder{}) || version <= legacyVersion || ms == 0 || ms > bounds.KVHoldMsMax {
+	if !complete || !valid || len(id) != len(holder{}) || token <= legacyVersion || ms == 0 || ms > bounds.KVHoldMsMax {
 		return nil
 	}
-	return &hold{route: r, key: store.KVRows.Join(k), version: version, holder: holder(id), duration: domain.Ms(int64(ms))}
+	return &hold{route: r, key: store.KVRows.Join(k), version: version, token: token, holder: holder(id), duration: domain.Ms(int64(ms))}
 }
 
 // marks reports whether a stored hold, which may be nil, belongs to the row of its key.
@@ -65,6 +76,7 @@ type holds struct {
 	byKey        index[*hold]
 	wheel        domain.Wheel[*hold] // has the durable ones
 	count, bytes int64
+	contacts     map[uint64]*contact // by session number
 }
 
 func (t *holds) add(h *hold) {
@@ -85,19 +97,42 @@ func (t *holds) end(batch *store.Batch, h *hold) {
 	t.bytes -= h.charge()
 }
 
+// follow keeps or ends the hold of a written key, if it has one, in the write's batch.
+func (t *holds) follow(batch *store.Batch, w *write) {
+	h := t.byKey.get(w.route.Path(), codec.Alias(w.key))
+	if w.holder == nil {
+		h.warnHolder(w.after)
+		t.end(batch, h)
+		return
+	}
+	h.version = w.after.version
+	batch.Set(keyIn(store.KVHolds, h.key), h.encode())
+}
+
+// fences reports whether a write is a check for the fencing token of its key's hold (K-64).
+func (t *holds) fences(w *write) bool {
+	if w.Verb != Check {
+		return false
+	}
+	h := t.byKey.get(w.route.Path(), codec.Alias(w.key))
+	return h != nil && h.token == w.IfVersion
+}
+
 // endChangedBy removes the holds of the keys that a transaction changes.
 func (t *holds) endChangedBy(batch *store.Batch, tx *transaction) {
 	path := tx.route.Path()
 	if t.byKey[path] == nil {
 		return
 	}
+	for key, op := range tx.writes.Scan {
+		h := t.byKey.get(path, key)
+		h.warnHolder(decodeRow(op.Value))
+		t.end(batch, h)
+	}
 	for low, high := range tx.cleared.Scan {
 		for _, h := range t.byKey.between(path, low, high) {
 			t.end(batch, h)
 		}
-	}
-	for key := range tx.writes.Scan {
-		t.end(batch, t.byKey.get(path, key))
 	}
 }
 
@@ -109,13 +144,13 @@ func (f *family) heldBy(path string, key []byte, id holder) *hold {
 	return nil
 }
 
-// holdEnd is when one version of a held key ends unless it is extended, as Unix time. The zero
-// value is that of a key which is not held.
-type holdEnd struct{ version, ms uint64 }
+// holdEnd is when the versions from token to version of a held key end unless it is extended, as
+// Unix time. The zero value is that of a key which is not held.
+type holdEnd struct{ token, version, ms uint64 }
 
 // expiryOf returns the expiry that clients are told for a row of the key.
 func (e holdEnd) expiryOf(r row) uint64 {
-	if r.present() && r.version == e.version {
+	if r.present() && e.token <= r.version && r.version <= e.version {
 		return e.ms
 	}
 	return r.expiresMs
@@ -130,7 +165,7 @@ func (f *family) holdEnd(path string, key []byte) holdEnd {
 	if h.durable() {
 		left = max(h.until.Sub(f.Clock.Now()), time.Millisecond)
 	}
-	return holdEnd{h.version, f.expiryAfter(uint64((left + time.Millisecond - 1).Milliseconds()))}
+	return holdEnd{h.token, h.version, f.expiryAfter(uint64((left + time.Millisecond - 1).Milliseconds()))}
 }
 
 // holdEnds returns the holdEnd of each key by its index, or nil if the keyspace has no held key.
@@ -197,11 +232,12 @@ func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wir
 	d.Look(s.Family(), func(f *family) {
 		switch h := f.heldBy(r.Path(), key, req.Holder); {
 		case h == nil:
-			code, text = wire.CodeKVHoldLost, "this holder does not hold the key: it has expired, or was released, written or deleted"
+			code, text = wire.CodeKVHoldLost, textHoldLost
 		case !h.durable():
 			text = "the HOLD of the key has not been answered yet"
 		default:
 			h.restart(d.Clock.Now())
+			h.contact = f.holds.contactOf(s)
 			code = 0
 		}
 	})

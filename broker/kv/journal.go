@@ -16,8 +16,8 @@ import (
 // the prefix share it, and writes outside the prefix do not touch it.
 //
 // A write is recorded in the turn in which it is done, with all keys of its transaction or commit.
-// So a journal shows what a snapshot would, and a reply needs no read of the store. It keeps only
-// what fits one reply, because an older cursor gets a reset anyway.
+// So a journal shows what a snapshot would, and a reply needs no read of the store. It keeps more
+// than one reply only for watchers that take pages, and only for kv_watch_idle_ms.
 type journal struct {
 	path   string
 	prefix string // in store.KVRows
@@ -28,7 +28,8 @@ type journal struct {
 	forgotten uint64 // and of the latest that is not kept
 	changes   list.List
 	byKey     map[string]*change
-	size      int // of all changes in a reply
+	size      int  // of all changes in a reply
+	paged     bool // a watcher has asked for pages
 
 	watchers list.List // of *watcher, in the order of their cursors
 	stirred  bool      // it is in journals.stirred
@@ -49,6 +50,7 @@ type change struct {
 	number  uint64
 	key     []byte // in store.KVRows
 	row     row
+	staleAt clock.Instant // from when it is kept only within the latest reply
 
 	inJournal, inFamily *list.Element
 }
@@ -74,11 +76,17 @@ type journals struct {
 	prefixBytes, changeBytes int64
 }
 
-// A cursor is the random id of a journal and the number of a change. The id keeps the cursor of
-// another prefix, keyspace, lifetime or node from being understood.
+// position is what a watcher has read of a journal.
+type position struct {
+	seen      uint64 // the number of a change
+	pagesLeft uint32 // 0 unless further pages follow
+}
+
+// A cursor is the random id of a journal and a position. The id keeps the cursor of another
+// prefix, keyspace, lifetime or node from being understood.
 const (
 	journalIDSize = 16
-	cursorSize    = journalIDSize + 8
+	cursorSize    = journalIDSize + 4 + 8
 )
 
 // newJournalID returns an id that no other journal has, in this lifetime or another. It does not reveal the seed.
@@ -87,17 +95,18 @@ func (d *Domain) newJournalID() [journalIDSize]byte {
 	return [journalIDSize]byte(sum[:])
 }
 
-func (j *journal) cursor(number uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, cursorSize), j.id[:]...), number)
+func (j *journal) cursor(p position) []byte {
+	cursor := append(make([]byte, 0, cursorSize), j.id[:]...)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(cursor, p.pagesLeft), p.seen)
 }
 
-// locate returns the number in a cursor, if the journal has issued it.
-func (j *journal) locate(cursor []byte) (number uint64, issued bool) {
+// locate returns the position in a cursor, if the journal has issued it.
+func (j *journal) locate(cursor []byte) (p position, issued bool) {
 	if len(cursor) != cursorSize || [journalIDSize]byte(cursor) != j.id {
-		return 0, false
+		return position{}, false
 	}
-	number = binary.BigEndian.Uint64(cursor[journalIDSize:])
-	return number, number <= j.last
+	p.pagesLeft, p.seen = binary.BigEndian.Uint32(cursor[journalIDSize:]), binary.BigEndian.Uint64(cursor[journalIDSize+4:])
+	return p, p.seen <= j.last
 }
 
 // journalOf returns the journal of a prefix, and begins one if necessary. Nil: there is no room.
@@ -106,6 +115,7 @@ func (f *family) journalOf(path string, prefix []byte, start int) *journal {
 	j := t.byPrefix.get(path, codec.Alias(prefix))
 	if j != nil {
 		f.keepJournal(j)
+		t.trim(j, f.Clock.Now())
 		return j
 	}
 	j = &journal{path: strings.Clone(path), prefix: string(prefix), start: start}
@@ -145,8 +155,10 @@ func (f *family) record(path string, key []byte, r row) {
 	if t.byPrefix[path] == nil {
 		return
 	}
+	now := f.Clock.Now()
 	for j := range t.byPrefix.prefixesOf(path, codec.Alias(key)) {
-		t.add(&change{journal: j, key: key, row: r})
+		t.add(&change{journal: j, key: key, row: r, staleAt: now.Add(domain.Ms(f.Limits.KVWatchIdleMs))})
+		t.trim(j, now)
 	}
 	for t.changeBytes > f.Limits.KVChangesBytesMax {
 		t.forget(t.changes.Front().Value.(*change))
@@ -186,8 +198,16 @@ func (t *journals) add(c *change) {
 	j.byKey[codec.Alias(c.key)] = c
 	j.size += c.size()
 	t.changeBytes += c.charge()
+}
+
+// trim forgets the changes beyond the latest reply, except for recent ones that a watcher may take as pages.
+func (t *journals) trim(j *journal, now clock.Instant) {
 	for j.size > changesRoom || j.changes.Len() > bounds.KVChangesPageMax {
-		t.forget(j.changes.Front().Value.(*change))
+		oldest := j.changes.Front().Value.(*change)
+		if j.paged && now < oldest.staleAt {
+			return
+		}
+		t.forget(oldest)
 	}
 }
 

@@ -97,6 +97,7 @@ func (s *Share) EndAttempt() {
 	if s.pinned {
 		for _, p := range s.parts {
 			f.serveClaims(p.cell.keyspace)
+			f.warnClaims(p.cell)
 			f.unpin(p.cell)
 		}
 	}

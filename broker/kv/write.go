@@ -6,7 +6,6 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -41,10 +40,11 @@ type Mutation struct {
 type write struct {
 	Mutation
 	route  pattern.Route
-	key    []byte // in store.KVRows
-	stored []byte // the row without a time to live, which Value is part of
-	cell   *cell  // while it is pinned
-	after  row    // what apply has made of the key
+	key    []byte  // in store.KVRows
+	stored []byte  // the row without a time to live, which Value is part of
+	cell   *cell   // while it is pinned
+	after  row     // what apply has made of the key
+	holder *holder // of a put that keeps its hold
 
 	// Of an increment, from check.
 	before row
@@ -116,11 +116,13 @@ func (w *write) reads() bool { return w.hasCondition() || w.Verb == Remove || w.
 // check returns why the key's state rejects a write, or 0.
 func (f *family) check(w *write) (wire.Code, string) {
 	switch found := f.domain.live(w.cell.row).version; {
+	case w.holder != nil && f.heldBy(w.route.Path(), w.key, *w.holder) == nil:
+		return wire.CodeKVHoldLost, textHoldLost
 	case w.Verb == Increment:
 		return w.add(f.domain.live(w.cell.row))
 	case w.Verb == Insert && found != 0:
 		return wire.CodeKVKeyExists, textKeyExists
-	case !w.Conditional || found == w.IfVersion:
+	case !w.Conditional || found == w.IfVersion || f.holds.fences(w):
 		return 0, ""
 	case found == 0:
 		return wire.CodeKVVersionConflict, fmt.Sprintf("the key is absent, and version %d was expected", w.IfVersion)
@@ -148,7 +150,7 @@ func (f *family) apply(batch *store.Batch, w *write) (result uint64) {
 	if !c.loaded || w.after.files != c.row.files || w.Files.Any() {
 		f.Store.SetFiles(batch, w.key, w.after.files)
 	}
-	f.holds.end(batch, f.holds.byKey.get(w.route.Path(), codec.Alias(w.key)))
+	f.holds.follow(batch, w)
 	f.written(c, w.after)
 	if w.Verb == Increment {
 		return uint64(w.sum)

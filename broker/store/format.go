@@ -38,7 +38,7 @@ func Formats() History {
 		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
 		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
 		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
-		{LeadsPrevious: true}, // 10, which appends fields to QueueMessages and QueueRecords
+		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages and QueueRecords
 	}
 }
 
@@ -61,6 +61,10 @@ const FirstFormatWithStreamControl = 8
 
 // FirstFormatWithFamilyStates is the first format with frozen and imported families.
 const FirstFormatWithFamilyStates = 9
+
+// FirstFormatWithHeldUpdates is the first format in which a held key can have a later version than
+// its fencing token.
+const FirstFormatWithHeldUpdates = 10
 
 // FirstFormatWithJobEndings is the first format with the fields of jobs and records that the
 // capability job_endings brings.

@@ -7,7 +7,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// writeHoldLayouts stores a held key, whose duration outlasts the rest of the history.
+// writeHoldLayouts stores a held key whose duration outlasts the rest of the history, and one whose value has changed.
 func writeHoldLayouts(t *testing.T, s *storetest.Session) {
 	request := &wire.KVHoldRequest{
 		Route: "kv://r/a/k", Key: []byte("held"), Value: []byte("leader"), TTL: 3_000_000,
@@ -15,5 +15,15 @@ func writeHoldLayouts(t *testing.T, s *storetest.Session) {
 	}
 	if code := s.Call(wire.TypeKVHold, request, nil); code != 0 {
 		t.Fatalf("%v: %v", wire.TypeKVHold, code)
+	}
+	request.Key = []byte("updated")
+	if code := s.Call(wire.TypeKVHold, request, nil); code != 0 {
+		t.Fatalf("%v: %v", wire.TypeKVHold, code)
+	}
+	update := &wire.KVWriteRequest{
+		Route: request.Route, Key: request.Key, Value: []byte("ready"), Sync: true, Holder: request.Holder, HasHolder: true,
+	}
+	if code := s.Call(wire.TypeKVWrite, update, nil); code != 0 {
+		t.Fatalf("%v: %v", wire.TypeKVWrite, code)
 	}
 }

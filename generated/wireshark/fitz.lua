@@ -169,6 +169,7 @@ names.capabilities = {
   [32] = "job_starts",
   [33] = "job_endings",
   [34] = "consumer_watch",
+  [35] = "kv_updates",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -912,6 +913,8 @@ layouts["kv.write.request"] = {
     doc = "The version that the key must have, or 0 if it must be absent. Not for an insert."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
     doc = "The large value and the attachment."},
+  {name = "holder", kind = "uuid", presence = "tail_flag",
+    doc = "Put only if this holder holds the key, and keep the hold. Not with a ttl or a version."},
 }
 layouts["kv.write.reply"] = {
   {name = "version", kind = "number", size = 8,
@@ -936,6 +939,8 @@ layouts["kv.changes.request"] = {
     doc = "From the previous reply, or empty for the first request."},
   {name = "wait", kind = "number", size = 4, unit = "ms",
     doc = "How long to wait for the first change."},
+  {name = "paged", kind = "bool", presence = "tail_flag",
+    doc = "Changes that exceed one reply may come in several."},
 }
 layouts["kv.changes.reply"] = {
   {name = "cursor", kind = "bytes",
@@ -948,6 +953,8 @@ layouts["kv.changes.reply"] = {
     doc = "The changed keys that are absent, in key order."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
     doc = "The large values and attachments of the pairs."},
+  {name = "more", kind = "bool", presence = "tail_flag",
+    doc = "Further pages follow, so this one may end within a transaction."},
 }
 layouts["kv.get_many.request"] = {
   {name = "route", kind = "route",
@@ -1030,6 +1037,13 @@ layouts["kv.notify"] = {
     doc = "The keyspace."},
   {name = "mutation_count", kind = "number", size = 8,
     doc = "Number of write operations or expired keys."},
+}
+layouts["kv.permanent"] = {
+  open = true,
+  {name = "concrete_route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
 }
 layouts["queue.reserved_message"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -2762,6 +2776,7 @@ messages.to_client[119] = {name = "kv.extend", form = "reply", status = true, la
 messages.to_broker[120] = {name = "kv.release", form = "request", layouts = {"kv.release.request"}}
 messages.to_client[120] = {name = "kv.release", form = "reply", status = true, layouts = {"kv.release.reply"}}
 messages.to_client[111] = {name = "kv.notify", form = "push", layouts = {"kv.notify"}}
+messages.to_client[121] = {name = "kv.permanent", form = "push", layouts = {"kv.permanent"}}
 messages.to_broker[200] = {name = "queue.enqueue", form = "request", layouts = {"queue.enqueue.request"}}
 messages.to_client[200] = {name = "queue.enqueue", form = "reply", status = true, layouts = {"queue.enqueue.reply"}}
 messages.to_broker[202] = {name = "queue.reserve", form = "request", layouts = {"queue.reserve.request"}}

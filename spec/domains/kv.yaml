@@ -284,14 +284,15 @@ operations:
       - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, presence: flag, doc: How long the key lives. Not for a delete.}
       - {name: if_version, type: u64, presence: flag, doc: "The version that the key must have, or 0 if it must be absent. Not for an insert."}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
+      - {name: holder, type: uuid, role: opaque, needs: kv_updates, presence: tail_flag, doc: "Put only if this holder holds the key, and keep the hold. Not with a ttl or a version."}
     reply:
       - {name: version, type: u64, doc: "The key's new version, or 0 after a delete."}
     parks: true
-    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_HOLD_LOST, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     waits_for_writer: true
     stores: true
-    clauses: [K-41, K-42, K-43, K-44, K-45]
+    clauses: [K-41, K-42, K-43, K-44, K-45, K-64]
 
   begin_wait:
     message: 114
@@ -321,18 +322,20 @@ operations:
       - {name: prefix, type: bytes, bound: kv_key_bytes_max, doc: What the keys start with.}
       - {name: cursor, type: bytes, role: opaque, bound: kv_cursor_bytes_max, doc: "From the previous reply, or empty for the first request."}
       - {name: wait, type: u32, unit: ms, max: kv_wait_ms_max, above: clamp, doc: How long to wait for the first change.}
+      - {name: paged, type: bool, needs: kv_updates, presence: tail_flag, doc: Changes that exceed one reply may come in several.}
     reply:
       - {name: cursor, type: bytes, role: opaque, bound: kv_cursor_bytes_max, doc: For the next request.}
       - {name: reset, type: bool, doc: "The changes are not known, so scan the prefix and continue from this cursor."}
       - {name: pairs, type: list<pair>, bound: kv_changes_page_max, bytes: reply_value_max, doc: "The changed keys that are present, in key order."}
       - {name: removed, type: list<named_key>, bound: kv_changes_page_max, bytes: reply_value_max, doc: "The changed keys that are absent, in key order."}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large values and attachments of the pairs."}
+      - {name: more, type: bool, needs: kv_updates, presence: tail_flag, doc: "Further pages follow, so this one may end within a transaction."}
     read_only: true
     parks: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: coded
     waits_for_data: true
-    clauses: [K-50]
+    clauses: [K-50, K-55]
 
   get_many:
     message: 116
@@ -452,3 +455,15 @@ messages:
       - {name: mutation_count, type: u64, doc: Number of write operations or expired keys.}
     overflow: end_registration
     clauses: [K-19]
+
+  permanent:
+    message: 121
+    class: push
+    direction: to_client
+    needs: kv_updates
+    later_bytes: ignored
+    doc: A key that this session held or waits for has no holder and no expiry.
+    fields:
+      - {name: concrete_route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: record_value_max, doc: The key.}
+    clauses: [K-65]

@@ -9,6 +9,7 @@ import (
 const (
 	heldRoute      = "kv://acme/control/held"
 	heldKey        = "leader \x00\xff"
+	updatedKey     = "updated" // format 10
 	consumedStream = "stream://acme/control/log"
 	consumerQueue  = "queue://acme/control/fed"
 )
@@ -17,11 +18,24 @@ var keyHolder = [16]byte{0, 0xff, 'h', 15: 1}
 
 func (s site) dialSharing() *client {
 	return s.dialWith(controlFamily,
-		wire.CapLifecycle|wire.CapOneRequest|wire.CapJobControl|wire.CapKVControl|wire.CapStreamControl)
+		wire.CapLifecycle|wire.CapOneRequest|wire.CapJobControl|wire.CapKVControl|wire.CapKVUpdates|wire.CapStreamControl)
 }
 
 func (f *facts) addHeldKey(row wire.KVRow) {
 	f.add("held key of version %d value %s", row.Version, show(row.Value))
+}
+
+func (f *facts) addUpdatedKey(token uint64, row wire.KVRow) {
+	f.add("held key with the token %d of version %d value %s", token, row.Version, show(row.Value))
+}
+
+// holdUpdatedKey returns the token of updatedKey, which it inserts if it is absent.
+func (c *client) holdUpdatedKey() uint64 {
+	var held wire.KVHoldReply
+	c.call(wire.TypeKVHold, &wire.KVHoldRequest{
+		Route: heldRoute, Key: []byte(updatedKey), Holder: keyHolder, TTL: bounds.KVHoldMsMax,
+	}, &held)
+	return held.Version
 }
 
 func (f *facts) addHeaders(discriminator string, headers []wire.StreamHeader) {
@@ -79,5 +93,11 @@ func writeSharing(s site) []string {
 	}, nil)
 	await("a full window", func() bool { return c.consumerInfo().State == wire.StreamConsumerStateWindowFull })
 	out.addConsumer(consumer)
+
+	token, updated := c.holdUpdatedKey(), wire.KVWriteReply{}
+	c.call(wire.TypeKVWrite, &wire.KVWriteRequest{
+		Route: heldRoute, Key: []byte(updatedKey), Value: value, Sync: true, Holder: keyHolder, HasHolder: true,
+	}, &updated)
+	out.addUpdatedKey(token, wire.KVRow{Version: updated.Version, Value: value})
 	return out.lines
 }

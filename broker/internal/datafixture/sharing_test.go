@@ -20,5 +20,10 @@ func readSharing(s site) []string {
 	c.call(wire.TypeStreamSetRetention, &wire.StreamSetRetentionRequest{Route: consumedStream}, &limits)
 	out.addRetention(limits)
 	out.addConsumer(c.consumerInfo())
+	var updated wire.KVReadReply
+	c.call(wire.TypeKVRead, &wire.KVReadRequest{Route: heldRoute, Key: []byte(updatedKey)}, &updated)
+	if updated.HasRow {
+		out.addUpdatedKey(c.holdUpdatedKey(), updated.Row)
+	}
 	return out.lines
 }

@@ -636,7 +636,8 @@ const (
 	KVWaitMsMax = 30000
 	// KVCursorBytesMax: bytes, per 115. Beyond it: 1007.
 	KVCursorBytesMax = 64
-	// KVChangesPageMax: keys, per 115 reply. Beyond it: the reply is a reset.
+	// KVChangesPageMax: keys, per 115 reply. Beyond it: the reply is one of several pages if the request allows that, and
+	// otherwise a reset.
 	KVChangesPageMax = 4096
 	// KVHoldMsMax: ms, per 118. Beyond it: 1007.
 	KVHoldMsMax = 3600000
@@ -1226,7 +1227,7 @@ var All = []Bound{
 	{Name: "kv_ttl_ms_max", Default: KVTTLMsMax, Unit: "ms", Scope: "113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_wait_ms_max", Default: KVWaitMsMax, Unit: "ms", Scope: "115, 118", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "The client asks again."},
 	{Name: "kv_cursor_bytes_max", Default: KVCursorBytesMax, Unit: "bytes", Scope: "115", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "The broker never issues a longer cursor."},
-	{Name: "kv_changes_page_max", Default: KVChangesPageMax, Unit: "keys", Scope: "115 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "the reply is a reset", Because: "A part of the changes could show half of a transaction."},
+	{Name: "kv_changes_page_max", Default: KVChangesPageMax, Unit: "keys", Scope: "115 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "the reply is one of several pages if the request allows that, and otherwise a reset", Because: "A part of the changes could show half of a transaction."},
 	{Name: "kv_hold_ms_max", Default: KVHoldMsMax, Unit: "ms", Scope: "118", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."},
 	{Name: "kv_held_bytes_max", Default: KVHeldBytesMax, Least: 1, Unit: "bytes of the routes and keys of held keys, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for a HOLD, until keys are released or expire", Because: "Held keys are kept in memory."},
 	{Name: "kv_parked_per_session_max", Default: KVParkedPerSessionMax, Least: 1, Unit: "parked CHANGES and HOLD requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},

@@ -14,10 +14,11 @@ import (
 )
 
 var (
-	kvGetOperation    = variant(sdk.KVReadOperation, sdk.OpKVGet, wire.CapOneRequest)
-	kvPutOperation    = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest)
-	kvInsertOperation = variant(sdk.KVWriteOperation, sdk.OpKVInsert, wire.CapOneRequest)
-	kvDeleteOperation = variant(sdk.KVWriteOperation, sdk.OpKVDelete, wire.CapOneRequest)
+	kvGetOperation     = variant(sdk.KVReadOperation, sdk.OpKVGet, wire.CapOneRequest)
+	kvSetHeldOperation = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest|wire.CapKVUpdates)
+	kvPutOperation     = variant(sdk.KVWriteOperation, sdk.OpKVPut, wire.CapOneRequest)
+	kvInsertOperation  = variant(sdk.KVWriteOperation, sdk.OpKVInsert, wire.CapOneRequest)
+	kvDeleteOperation  = variant(sdk.KVWriteOperation, sdk.OpKVDelete, wire.CapOneRequest)
 )
 
 // KVEntry is the value of a key with its version.
@@ -62,7 +63,8 @@ func (k *KVClient) wholeEntry(ctx context.Context, route string, row wire.KVFoun
 	return entry, nil
 }
 
-// Put sets the value of a key, and clears its TTL. While the keyspace has an open Update, it waits as an Update does.
+// Put sets the value of a key, and clears its TTL. It also ends the hold of a held key, which HeldKey.SetValue keeps.
+// While the keyspace has an open Update, it waits as an Update does.
 //
 // After an error with the outcome unknown, and after the error of ctx, the value may have been stored. After any other
 // it was not. The same holds for Set, Insert, Delete and DeleteIf.

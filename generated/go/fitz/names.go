@@ -392,6 +392,7 @@ const (
 	EventLeaseReleaseFailed      = "fitz.lease.release_failed"      // A lease ended locally, and the broker may not know.
 	EventLeaseLateGrant          = "fitz.lease.late_grant"          // A grant arrived for an abandoned request and is released.
 	EventLeaseLeaked             = "fitz.lease.leaked"              // A lease is still held, but the program no longer references it.
+	EventKVKeyPermanent          = "fitz.kv.key_permanent"          // A key that the client held or waits for has no holder and no TTL, so nobody can hold it until it is deleted.
 	EventSubscriptionLost        = "fitz.subscription.lost"         // A subscription ended or has a gap; the count is how many notifications were dropped.
 	EventObserverState           = "fitz.observer.state"            // An observer changed state; the error gives the cause.
 	EventRPCHandlerFailed        = "fitz.rpc.handler_failed"        // A handler failed or panicked; the error is the handler's.

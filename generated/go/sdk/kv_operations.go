@@ -221,8 +221,9 @@ var KVWriteOperation = Operation{
 }
 
 // KVWrite: put, insert or delete one key without a transaction. The broker may reject it with kv.invalid_route,
-// kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.backend_error,
-// request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found. (K-41, K-42, K-43, K-44, K-45)
+// kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.hold_lost, kv.backend_error,
+// request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found. (K-41, K-42, K-43, K-44, K-45,
+// K-64)
 func KVWrite(ctx context.Context, c Caller, request *wire.KVWriteRequest) (reply wire.KVWriteReply, err error) {
 	err = c.Exchange(ctx, &KVWriteOperation, request.Route, request, &reply)
 	return reply, err
@@ -262,7 +263,7 @@ var KVChangesOperation = Operation{
 
 // KVChanges: read the keys of a prefix that have changed since a cursor, and wait if there is none. The broker may
 // reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
-// attachment.unsupported. (K-50)
+// attachment.unsupported. (K-50, K-55)
 func KVChanges(ctx context.Context, c Caller, request *wire.KVChangesRequest) (reply wire.KVChangesReply, err error) {
 	err = c.Exchange(ctx, &KVChangesOperation, request.Route, request, &reply)
 	return reply, err

@@ -99,7 +99,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &KVWriteOperation,
-			Refusals:  "The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.",
+			Refusals:  "The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists, kv.version_conflict, kv.hold_lost, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.",
 			Reply:     new(wire.KVWriteReply),
 			Request:   &wire.KVWriteRequest{},
 		},

@@ -63,10 +63,13 @@ const (
 	CapJobEndings Capabilities = 1 << 33
 	// CapConsumerWatch: WATCH_CONSUMER, and the passed streams in CONSUMER_INFO.
 	CapConsumerWatch Capabilities = 1 << 34
+	// CapKVUpdates: a holder changes the value of its held key, a warning about a permanent key, and changes that exceed
+	// one reply.
+	CapKVUpdates Capabilities = 1 << 35
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -130,6 +133,8 @@ func capabilityName(bit Capabilities) string {
 		return "job_endings"
 	case CapConsumerWatch:
 		return "consumer_watch"
+	case CapKVUpdates:
+		return "kv_updates"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }

@@ -2377,7 +2377,7 @@ func (v *KVReadReplyView) read(r *codec.Reader) {
 
 // KVWriteRequest asks for kv.write (message 113). Put, insert or delete one key without a transaction.
 //
-// Rules: K-41, K-42, K-43, K-44, K-45.
+// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 type KVWriteRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
@@ -2400,6 +2400,10 @@ type KVWriteRequest struct {
 	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []KVFile
 	HasFiles bool
+	// Put only if this holder holds the key, and keep the hold. Not with a ttl or a version; on the wire only with
+	// HasHolder.
+	Holder    [16]byte
+	HasHolder bool
 }
 
 // Sizes of a KVWriteRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2454,11 +2458,17 @@ func (m *KVWriteRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	if m.HasIfVersion {
 		w.U64(m.IfVersion)
 	}
-	if m.HasFiles {
+	if m.HasFiles || m.HasHolder {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeKVFileList(w, &fieldKVWriteRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasHolder {
+		w.Bool(m.HasHolder)
+	}
+	if m.HasHolder {
+		w.UUID(m.Holder)
 	}
 }
 
@@ -2476,6 +2486,8 @@ type KVWriteRequestView struct {
 	HasIfVersion bool
 	Files        KVFileList
 	HasFiles     bool
+	Holder       [16]byte
+	HasHolder    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2507,6 +2519,8 @@ func (v *KVWriteRequestView) Owned() KVWriteRequest {
 		HasIfVersion: v.HasIfVersion,
 		Files:        v.Files.Owned(),
 		HasFiles:     v.HasFiles,
+		Holder:       v.Holder,
+		HasHolder:    v.HasHolder,
 	}
 }
 
@@ -2531,6 +2545,12 @@ func (v *KVWriteRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	if v.HasFiles {
 		v.Files.read(r, &fieldKVWriteRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
+	if r.More() {
+		v.HasHolder = r.Bool(&fieldKVWriteRequest_Holder)
+	}
+	if v.HasHolder {
+		v.Holder = r.UUID(&fieldKVWriteRequest_Holder)
+	}
 }
 
 // EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
@@ -2545,7 +2565,7 @@ func (m *KVWriteRequestView) EffectiveWait() uint32 {
 
 // KVWriteReply is the success of kv.write (message 113).
 //
-// Rules: K-41, K-42, K-43, K-44, K-45.
+// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 type KVWriteReply struct {
 	// The key's new version, or 0 after a delete.
 	Version uint64
@@ -2747,7 +2767,7 @@ func (v *KVBeginWaitReplyView) read(r *codec.Reader) {
 // KVChangesRequest asks for kv.changes (message 115). Read the keys of a prefix that have changed since a cursor, and
 // wait if there is none.
 //
-// Rules: K-50.
+// Rules: K-50, K-55.
 type KVChangesRequest struct {
 	// The keyspace; at most route_bytes_max bytes.
 	Route string
@@ -2757,12 +2777,15 @@ type KVChangesRequest struct {
 	Cursor []byte
 	// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
 	Wait uint32
+	// Changes that exceed one reply may come in several; on the wire only with HasPaged.
+	Paged    bool
+	HasPaged bool
 }
 
 // Sizes of a KVChangesRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	KVChangesRequestMinSize = 16
-	KVChangesRequestMaxSize = 20560
+	KVChangesRequestMaxSize = 20562
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
@@ -2799,14 +2822,22 @@ func (m *KVChangesRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Bytes(&fieldKVChangesRequest_Prefix, m.Prefix, int(limits.KVKeyBytesMax))
 	w.Bytes(&fieldKVChangesRequest_Cursor, m.Cursor, bounds.KVCursorBytesMax)
 	w.U32(m.Wait)
+	if m.HasPaged {
+		w.Bool(m.HasPaged)
+	}
+	if m.HasPaged {
+		w.Bool(m.Paged)
+	}
 }
 
 // KVChangesRequestView is a KVChangesRequest whose text, bytes and lists alias the value that it was read from.
 type KVChangesRequestView struct {
-	Route  []byte
-	Prefix []byte
-	Cursor []byte
-	Wait   uint32
+	Route    []byte
+	Prefix   []byte
+	Cursor   []byte
+	Wait     uint32
+	Paged    bool
+	HasPaged bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2826,10 +2857,12 @@ func (v *KVChangesRequestView) DecodeValueWithin(value []byte, limits *bounds.Li
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *KVChangesRequestView) Owned() KVChangesRequest {
 	return KVChangesRequest{
-		Route:  string(v.Route),
-		Prefix: append([]byte(nil), v.Prefix...),
-		Cursor: append([]byte(nil), v.Cursor...),
-		Wait:   v.Wait,
+		Route:    string(v.Route),
+		Prefix:   append([]byte(nil), v.Prefix...),
+		Cursor:   append([]byte(nil), v.Cursor...),
+		Wait:     v.Wait,
+		Paged:    v.Paged,
+		HasPaged: v.HasPaged,
 	}
 }
 
@@ -2838,6 +2871,12 @@ func (v *KVChangesRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	v.Prefix = r.Bytes(&fieldKVChangesRequest_Prefix, int(limits.KVKeyBytesMax))
 	v.Cursor = r.Bytes(&fieldKVChangesRequest_Cursor, bounds.KVCursorBytesMax)
 	v.Wait = r.U32(&fieldKVChangesRequest_Wait)
+	if r.More() {
+		v.HasPaged = r.Bool(&fieldKVChangesRequest_Paged)
+	}
+	if v.HasPaged {
+		v.Paged = r.Bool(&fieldKVChangesRequest_Paged)
+	}
 }
 
 // EffectiveWait is the Wait that counts: more than kv_wait_ms_max is kv_wait_ms_max.
@@ -2852,7 +2891,7 @@ func (m *KVChangesRequestView) EffectiveWait() uint32 {
 
 // KVChangesReply is the success of kv.changes (message 115).
 //
-// Rules: K-50.
+// Rules: K-50, K-55.
 type KVChangesReply struct {
 	// For the next request; at most kv_cursor_bytes_max bytes.
 	Cursor []byte
@@ -2865,6 +2904,9 @@ type KVChangesReply struct {
 	// The large values and attachments of the pairs; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []KVFile
 	HasFiles bool
+	// Further pages follow, so this one may end within a transaction; on the wire only with HasMore.
+	More    bool
+	HasMore bool
 }
 
 // Sizes of a KVChangesReply on the wire, in bytes. The largest is derived from the bounds.
@@ -2896,11 +2938,17 @@ func (m *KVChangesReply) write(w *codec.Writer) {
 	w.Bool(m.Reset)
 	writeKVPairList(w, &fieldKVChangesReply_Pairs, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax}, m.Pairs)
 	writeKVNamedKeyList(w, &fieldKVChangesReply_Removed, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax}, m.Removed)
-	if m.HasFiles {
+	if m.HasFiles || m.HasMore {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeKVFileList(w, &fieldKVChangesReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasMore {
+		w.Bool(m.HasMore)
+	}
+	if m.HasMore {
+		w.Bool(m.More)
 	}
 }
 
@@ -2912,6 +2960,8 @@ type KVChangesReplyView struct {
 	Removed  KVNamedKeyList
 	Files    KVFileList
 	HasFiles bool
+	More     bool
+	HasMore  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2932,6 +2982,8 @@ func (v *KVChangesReplyView) Owned() KVChangesReply {
 		Removed:  v.Removed.Owned(),
 		Files:    v.Files.Owned(),
 		HasFiles: v.HasFiles,
+		More:     v.More,
+		HasMore:  v.HasMore,
 	}
 }
 
@@ -2946,6 +2998,12 @@ func (v *KVChangesReplyView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldKVChangesReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasMore = r.Bool(&fieldKVChangesReply_More)
+	}
+	if v.HasMore {
+		v.More = r.Bool(&fieldKVChangesReply_More)
 	}
 }
 
@@ -3898,6 +3956,75 @@ func AppendKVNotifyEncoded(dst []byte, subscriptionID uint64, encodedConcreteRou
 	dst = append(dst, encodedConcreteRoute...)
 	dst = codec.AppendU64(dst, mutationCount)
 	return dst
+}
+
+// KVPermanent is the value of kv.permanent (message 121). A key that this session held or waits for has no holder and
+// no expiry.
+//
+// Sent by the broker; bytes after the last field are ignored.
+//
+// Rules: K-65.
+type KVPermanent struct {
+	// The keyspace; at most route_bytes_max bytes.
+	ConcreteRoute string
+	// The key; at most record_value_max bytes.
+	Key []byte
+}
+
+// Sizes of a KVPermanent on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVPermanentMinSize = 8
+	KVPermanentMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVPermanent) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVPermanent)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVPermanent) DecodeValue(value []byte) error {
+	var v KVPermanentView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVPermanent) write(w *codec.Writer) {
+	w.Route(&fieldKVPermanent_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVPermanent_Key, m.Key, bounds.RecordValueMax)
+}
+
+// KVPermanentView is a KVPermanent whose text, bytes and lists alias the value that it was read from.
+type KVPermanentView struct {
+	ConcreteRoute []byte
+	Key           []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVPermanentView) DecodeValue(value []byte) error {
+	*v = KVPermanentView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.FinishOpen()
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVPermanentView) Owned() KVPermanent {
+	return KVPermanent{
+		ConcreteRoute: string(v.ConcreteRoute),
+		Key:           append([]byte(nil), v.Key...),
+	}
+}
+
+func (v *KVPermanentView) read(r *codec.Reader) {
+	v.ConcreteRoute = r.Route(&fieldKVPermanent_ConcreteRoute, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVPermanent_Key, bounds.RecordValueMax)
 }
 
 // KVPairList is a list inside a received value. It was checked when it was read.

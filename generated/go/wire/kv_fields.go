@@ -278,7 +278,7 @@ var (
 	fieldKVReadReply_Files     = codec.Field{Name: "kv.read.reply.files", Bound: "attachment_list_max", Clause: rulesKVReadReply}
 )
 
-const rulesKVWriteRequest = "K-41, K-42, K-43, K-44, K-45"
+const rulesKVWriteRequest = "K-41, K-42, K-43, K-44, K-45, K-64"
 
 // Fields of KVWriteRequest as errors name them.
 var (
@@ -292,9 +292,10 @@ var (
 	fieldKVWriteRequest_TTL       = codec.Field{Name: "kv.write.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVWriteRequest}
 	fieldKVWriteRequest_IfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
 	fieldKVWriteRequest_Files     = codec.Field{Name: "kv.write.files", Bound: "attachment_list_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Holder    = codec.Field{Name: "kv.write.holder", Clause: rulesKVWriteRequest}
 )
 
-const rulesKVWriteReply = "K-41, K-42, K-43, K-44, K-45"
+const rulesKVWriteReply = "K-41, K-42, K-43, K-44, K-45, K-64"
 
 // Fields of KVWriteReply as errors name them.
 var (
@@ -321,7 +322,7 @@ var (
 	fieldKVBeginWaitReply_Tx = codec.Field{Name: "kv.begin_wait.reply.tx", Clause: rulesKVBeginWaitReply}
 )
 
-const rulesKVChangesRequest = "K-50"
+const rulesKVChangesRequest = "K-50, K-55"
 
 // Fields of KVChangesRequest as errors name them.
 var (
@@ -330,9 +331,10 @@ var (
 	fieldKVChangesRequest_Prefix = codec.Field{Name: "kv.changes.prefix", Bound: "kv_key_bytes_max", Clause: rulesKVChangesRequest}
 	fieldKVChangesRequest_Cursor = codec.Field{Name: "kv.changes.cursor", Bound: "kv_cursor_bytes_max", Clause: rulesKVChangesRequest}
 	fieldKVChangesRequest_Wait   = codec.Field{Name: "kv.changes.wait", Bound: "kv_wait_ms_max", Clause: rulesKVChangesRequest}
+	fieldKVChangesRequest_Paged  = codec.Field{Name: "kv.changes.paged", Clause: rulesKVChangesRequest}
 )
 
-const rulesKVChangesReply = "K-50"
+const rulesKVChangesReply = "K-50, K-55"
 
 // Fields of KVChangesReply as errors name them.
 var (
@@ -343,6 +345,7 @@ var (
 	fieldKVChangesReply_Pairs   = codec.Field{Name: "kv.changes.reply.pairs", Bound: "kv_changes_page_max", BytesBound: "reply_value_max", Clause: rulesKVChangesReply}
 	fieldKVChangesReply_Removed = codec.Field{Name: "kv.changes.reply.removed", Bound: "kv_changes_page_max", BytesBound: "reply_value_max", Clause: rulesKVChangesReply}
 	fieldKVChangesReply_Files   = codec.Field{Name: "kv.changes.reply.files", Bound: "attachment_list_max", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_More    = codec.Field{Name: "kv.changes.reply.more", Clause: rulesKVChangesReply}
 )
 
 const rulesKVGetManyRequest = "K-52"
@@ -455,4 +458,13 @@ var (
 	fieldKVNotify_SubscriptionID = codec.Field{Name: "kv.notify.subscription_id", Clause: rulesKVNotify}
 	fieldKVNotify_ConcreteRoute  = codec.Field{Name: "kv.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesKVNotify}
 	fieldKVNotify_MutationCount  = codec.Field{Name: "kv.notify.mutation_count", Clause: rulesKVNotify}
+)
+
+const rulesKVPermanent = "K-65"
+
+// Fields of KVPermanent as errors name them.
+var (
+	valueKVPermanent               = codec.Field{Name: "kv.permanent", Clause: rulesKVPermanent}
+	fieldKVPermanent_ConcreteRoute = codec.Field{Name: "kv.permanent.concrete_route", Bound: "route_bytes_max", Clause: rulesKVPermanent}
+	fieldKVPermanent_Key           = codec.Field{Name: "kv.permanent.key", Bound: "record_value_max", Clause: rulesKVPermanent}
 )

@@ -881,6 +881,13 @@ var layoutKVWriteRequest = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVWriteRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "holder",
+			Field:    &fieldKVWriteRequest_Holder,
+			Type:     codec.TypeUUID,
+			Doc:      "Put only if this holder holds the key, and keep the hold. Not with a ttl or a version.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -983,6 +990,13 @@ var layoutKVChangesRequest = codec.Layout{
 			Doc:   "How long to wait for the first change.",
 			Unit:  "ms",
 		},
+		{
+			Name:     "paged",
+			Field:    &fieldKVChangesRequest_Paged,
+			Type:     codec.TypeBool,
+			Doc:      "Changes that exceed one reply may come in several.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1034,6 +1048,13 @@ var layoutKVChangesReply = codec.Layout{
 			Doc:      "The large values and attachments of the pairs.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVChangesReply_Files, Type: codec.TypePart, Doc: "The large values and attachments of the pairs.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "more",
+			Field:    &fieldKVChangesReply_More,
+			Type:     codec.TypeBool,
+			Doc:      "Further pages follow, so this one may end within a transaction.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1379,6 +1400,29 @@ var layoutKVNotify = codec.Layout{
 			Field: &fieldKVNotify_MutationCount,
 			Type:  codec.TypeU64,
 			Doc:   "Number of write operations or expired keys.",
+		},
+	},
+}
+
+var layoutKVPermanent = codec.Layout{
+	Name:  "kv.permanent",
+	Doc:   "A key that this session held or waits for has no holder and no expiry.",
+	Open:  true,
+	Value: &valueKVPermanent,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "concrete_route",
+			Field:    &fieldKVPermanent_ConcreteRoute,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVPermanent_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.RecordValueMax,
 		},
 	},
 }

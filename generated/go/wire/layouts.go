@@ -139,6 +139,7 @@ var Messages = []MessageLayout{
 	{Type: TypeKVRelease, Part: Ask, ToBroker: true, Name: "KVReleaseRequest", Layout: &layoutKVReleaseRequest, MinSize: KVReleaseRequestMinSize, MaxSize: KVReleaseRequestMaxSize, New: newValue[KVReleaseRequest], NewView: newView[KVReleaseRequestView]},
 	{Type: TypeKVRelease, Part: Success, ToClient: true, Name: "KVReleaseReply", Layout: &layoutKVReleaseReply, MinSize: KVReleaseReplyMinSize, MaxSize: KVReleaseReplyMaxSize, New: newValue[KVReleaseReply], NewView: newView[KVReleaseReplyView]},
 	{Type: TypeKVNotify, Part: Alone, ToClient: true, Name: "KVNotify", Layout: &layoutKVNotify, MinSize: KVNotifyMinSize, MaxSize: KVNotifyMaxSize, New: newValue[KVNotify], NewView: newView[KVNotifyView]},
+	{Type: TypeKVPermanent, Part: Alone, ToClient: true, Name: "KVPermanent", Layout: &layoutKVPermanent, MinSize: KVPermanentMinSize, MaxSize: KVPermanentMaxSize, New: newValue[KVPermanent], NewView: newView[KVPermanentView]},
 	{Type: TypeQueueEnqueue, Part: Ask, ToBroker: true, Name: "QueueEnqueueRequest", Layout: &layoutQueueEnqueueRequest, MinSize: QueueEnqueueRequestMinSize, MaxSize: QueueEnqueueRequestMaxSize, New: newValue[QueueEnqueueRequest], NewView: newView[QueueEnqueueRequestView]},
 	{Type: TypeQueueEnqueue, Part: Success, ToClient: true, Name: "QueueEnqueueReply", Layout: &layoutQueueEnqueueReply, MinSize: QueueEnqueueReplyMinSize, MaxSize: QueueEnqueueReplyMaxSize, New: newValue[QueueEnqueueReply], NewView: newView[QueueEnqueueReplyView]},
 	{Type: TypeQueueReserve, Part: Ask, ToBroker: true, Name: "QueueReserveRequest", Layout: &layoutQueueReserveRequest, MinSize: QueueReserveRequestMinSize, MaxSize: QueueReserveRequestMaxSize, New: newValue[QueueReserveRequest], NewView: newView[QueueReserveRequestView]},
@@ -398,6 +399,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapJobStarts), Name: "job_starts"},
 	{Number: uint64(CapJobEndings), Name: "job_endings"},
 	{Number: uint64(CapConsumerWatch), Name: "consumer_watch"},
+	{Number: uint64(CapKVUpdates), Name: "kv_updates"},
 }
 
 // codeNames are the error codes.

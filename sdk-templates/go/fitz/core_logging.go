@@ -24,6 +24,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
+	sdk.EventKVKeyPermanent:          {slog.LevelWarn, "key is permanent: nobody can hold it until it is deleted"},
 	sdk.EventOutboxResent:            {slog.LevelWarn, "outbox resends messages that may already be stored"},
 	sdk.EventOutboxAbandoned:         {slog.LevelError, "outbox abandoned messages"},
 }

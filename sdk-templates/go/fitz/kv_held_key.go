@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // HeldKey is a key that this client holds. It renews itself, across reconnects, until it is released or lost. All
@@ -109,8 +110,9 @@ func (h *HeldKey) Route() string { return h.claim.route }
 // Key returns what is held.
 func (h *HeldKey) Key() string { return string(h.claim.key) }
 
-// Version returns the key's version, which is the fencing token: every later holder has a higher one, also after a
-// restart of the broker. Commit.Check with this version makes a commit fail unless the key is still held.
+// Version returns the version with which the key was inserted, which is the fencing token: every later holder has a
+// higher one, also after a restart of the broker. Commit.Check with this version makes a commit fail unless the key is
+// still held. SetValue does not change it.
 func (h *HeldKey) Version() uint64 { return h.version }
 
 // Deadline returns when the key is lost unless it is extended, on the wall clock as it is now. The clock of WithClock
@@ -130,6 +132,25 @@ func (h *HeldKey) State() LeaseState { return h.state() }
 // Context returns a context that ends with parent or with the hold. Its cause is then that of parent or Err.
 func (h *HeldKey) Context(parent context.Context) (context.Context, context.CancelFunc) {
 	return h.within(parent)
+}
+
+// SetValue changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of Put. It
+// fails with kv.hold_lost if the key was lost, with handle.stale if it was released, and with conn.unsupported if the
+// broker lacks the capability kv_updates.
+func (h *HeldKey) SetValue(ctx context.Context, value []byte) error {
+	if err := h.cause(); err == ErrReleased {
+		return in(sdk.OpKVPut, h.Route(), local(sdk.CodeHandleStale, "the held key was released", nil))
+	} else if err != nil {
+		return err
+	}
+	cl := h.claim
+	_, err := cl.kv.write(ctx, kvSetHeldOperation, nil, &wire.KVWriteRequest{
+		Route: cl.route, Key: cl.key, Value: value, Verb: wire.KVVerbPut, Sync: true, Holder: cl.holder, HasHolder: true,
+	})
+	if CodeOf(err) == sdk.CodeKVHoldLost && h.lose("the broker rejected a new value", err) {
+		cl.forget()
+	}
+	return err
 }
 
 // Release deletes the key, and returns once that is durable. The hold ends here at once; when ctx ends first, its error

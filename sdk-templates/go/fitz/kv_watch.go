@@ -35,7 +35,7 @@ type KVChange struct {
 // restarts, and ends only with an error, which is yielded once.
 //
 // It keeps the prefix in memory, at most obs_view_items_max keys, and receives only the keys that have changed. It reads
-// the whole prefix again after a restart or a very large change, and for every change if the broker lacks the
+// the whole prefix again after a restart or a deleted range, and for every change if the broker lacks the
 // capability kv_control.
 func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.Seq2[[]KVChange, error] {
 	ctx = inBackground(ctx)
@@ -66,8 +66,9 @@ type prefixWatch struct {
 	kv            *KVClient
 	route, prefix string
 	yield         func([]KVChange) bool
-	view          prefixView // nil before the first scan
-	left          bool       // the loop wants no further item
+	view          prefixView         // nil before the first scan
+	pending       map[string]*KVPair // from pages that are not applied yet; nil for an absent key
+	left          bool               // the loop wants no further item
 }
 
 // followChanges applies the replies of CHANGES, and scans after each reset (K-37).
@@ -80,6 +81,8 @@ func (w *prefixWatch) followChanges(ctx context.Context) error {
 			if c.requires(wire.CapKVControl) != nil {
 				return reply, errNoChanges
 			}
+			request.Paged = c.requires(wire.CapKVUpdates) == nil
+			request.HasPaged = request.Paged
 			err = c.poll(ctx, &sdk.KVChangesOperation, w.route, request, &reply, wait)
 			return reply, err
 		})
@@ -99,9 +102,11 @@ func (w *prefixWatch) followChanges(ctx context.Context) error {
 	return nil
 }
 
-// apply yields what a reply changes, at a cost that does not depend on the size of the view.
+// apply notes what a reply changes. It yields with the last page, because an earlier one may end within a transaction.
 func (w *prefixWatch) apply(ctx context.Context, reply *wire.KVChangesReply) error {
-	pairs := make([]KVPair, len(reply.Pairs))
+	if w.pending == nil {
+		w.pending = map[string]*KVPair{}
+	}
 	for i, pair := range reply.Pairs {
 		files := payloadsOf(reply.Files, i)
 		value, err := w.kv.engine.storedBody(ctx, w.route, pair.Value, files)
@@ -111,21 +116,31 @@ func (w *prefixWatch) apply(ctx context.Context, reply *wire.KVChangesReply) err
 		if err != nil {
 			return err
 		}
-		pairs[i] = KVPair{string(pair.Key), value, files.attachment}
+		w.pending[string(pair.Key)] = &KVPair{string(pair.Key), value, files.attachment}
 	}
-	var changes []KVChange
 	for _, removed := range reply.Removed {
-		if _, was := w.view[string(removed.Key)]; was {
-			delete(w.view, string(removed.Key))
-			changes = append(changes, KVChange{Key: string(removed.Key), Deleted: true})
+		w.pending[string(removed.Key)] = nil
+	}
+	if reply.More {
+		return nil
+	}
+	return w.applyPending()
+}
+
+// applyPending yields what the pages change, at a cost that does not depend on the size of the view.
+func (w *prefixWatch) applyPending() error {
+	var changes []KVChange
+	for key, pair := range w.pending {
+		switch _, was := w.view[key]; {
+		case pair == nil && was:
+			delete(w.view, key)
+			changes = append(changes, KVChange{Key: key, Deleted: true})
+		case pair != nil && w.view.differs(*pair):
+			w.view[key] = *pair
+			changes = append(changes, changeTo(*pair))
 		}
 	}
-	for _, pair := range pairs {
-		if w.view.differs(pair) {
-			w.view[pair.Key] = pair
-			changes = append(changes, changeTo(pair))
-		}
-	}
+	w.pending = nil
 	if len(w.view) > bounds.ObsViewItemsMax {
 		return errPrefixTooLarge(w.route)
 	}
@@ -168,7 +183,7 @@ func (w *prefixWatch) rescan(ctx context.Context) error {
 		}
 	}
 	first := w.view == nil
-	w.view = now
+	w.view, w.pending = now, nil
 	if first || len(changes) > 0 {
 		w.emit(changes)
 	}
@@ -214,8 +229,8 @@ func changeTo(pair KVPair) KVChange {
 	return KVChange{Key: pair.Key, Value: slices.Clone(pair.Value), Attachment: pair.Attachment}
 }
 
-func (*KVClient) receivers() receivers {
-	return receivers{wire.TypeKVNotify: pushReceiver(&sdk.KVFeed, decodeKVHint)}
+func (k *KVClient) receivers() receivers {
+	return receivers{wire.TypeKVNotify: pushReceiver(&sdk.KVFeed, decodeKVHint), wire.TypeKVPermanent: k.warnPermanent}
 }
 
 func decodeKVHint(value []byte) (uint64, any, error) {

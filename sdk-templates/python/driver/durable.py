@@ -185,6 +185,11 @@ async def kv_held(call: Call) -> Result:
     return {"version": str(held.version), **status_of(held)}
 
 
+@command("kv.set_value")
+async def kv_set_value(call: Call) -> None:
+    await call.handle("held").set_value(body_of(call.args))
+
+
 @command("kv.release")
 async def kv_release(call: Call) -> None:
     await call.handle("held").release()

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.4.0";
-pub const SPEC_FINGERPRINT: u64 = 0xd914951499fb9e46;
+pub const SPEC_FINGERPRINT: u64 = 0x9ad5fd34deeeffa8;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -904,7 +904,7 @@ impl Record for KvReadReply {
 }
 
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-41, K-42, K-43, K-44, K-45.
+/// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvWriteRequest {
     /// The keyspace; at most route_bytes_max bytes.
@@ -925,6 +925,8 @@ pub struct KvWriteRequest {
     pub if_version: Option<u64>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    /// Put only if this holder holds the key, and keep the hold. Not with a ttl or a version.
+    pub holder: Option<[u8; 16]>,
     pub _extensible: (),
 }
 
@@ -944,11 +946,17 @@ impl Record for KvWriteRequest {
         if let Some(v) = &self.if_version {
             w.field("if_version", "").u64(*v);
         }
-        if self.files.is_some() {
+        if self.files.is_some() || self.holder.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.holder.is_some() {
+            w.flag(self.holder.is_some());
+        }
+        if let Some(v) = &self.holder {
+            w.array(v);
         }
     }
 
@@ -962,12 +970,13 @@ impl Record for KvWriteRequest {
         let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX.into())?) } else { None };
         let if_version = if r.flag()? { Some(r.u64()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version, files, _extensible: () })
+        let holder = if r.more() && r.flag()? { Some(r.array()?) } else { None };
+        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version, files, holder, _extensible: () })
     }
 }
 
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-41, K-42, K-43, K-44, K-45.
+/// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvWriteReply {
     /// The key's new version, or 0 after a delete.
@@ -1035,7 +1044,7 @@ impl Record for KvBeginWaitReply {
 }
 
 /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-/// Rules: K-50.
+/// Rules: K-50, K-55.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvChangesRequest {
     /// The keyspace; at most route_bytes_max bytes.
@@ -1046,6 +1055,8 @@ pub struct KvChangesRequest {
     pub cursor: Vec<u8>,
     /// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
     pub wait: u32,
+    /// Changes that exceed one reply may come in several.
+    pub paged: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1055,6 +1066,12 @@ impl Record for KvChangesRequest {
         w.field("prefix", "kv_key_bytes_max").blob(&self.prefix, bounds::KV_KEY_BYTES_MAX, false);
         w.field("cursor", "kv_cursor_bytes_max").blob(&self.cursor, bounds::KV_CURSOR_BYTES_MAX, false);
         w.field("wait", "kv_wait_ms_max").u32(self.wait);
+        if self.paged.is_some() {
+            w.flag(self.paged.is_some());
+        }
+        if let Some(v) = &self.paged {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1062,12 +1079,13 @@ impl Record for KvChangesRequest {
         let prefix = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let cursor = r.blob(bounds::KV_CURSOR_BYTES_MAX, false)?;
         let wait = r.u32()?;
-        Ok(Self { route, prefix, cursor, wait, _extensible: () })
+        let paged = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, prefix, cursor, wait, paged, _extensible: () })
     }
 }
 
 /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-/// Rules: K-50.
+/// Rules: K-50, K-55.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvChangesReply {
     /// For the next request; at most kv_cursor_bytes_max bytes.
@@ -1082,6 +1100,8 @@ pub struct KvChangesReply {
     pub removed: Vec<KvNamedKey>,
     /// The large values and attachments of the pairs; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    /// Further pages follow, so this one may end within a transaction.
+    pub more: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1092,11 +1112,17 @@ impl Record for KvChangesReply {
         w.flag(self.reset);
         w.list_field("pairs", "kv_changes_page_max", "reply_value_max").list(Ends::Count(32), &self.pairs, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         w.list_field("removed", "kv_changes_page_max", "reply_value_max").list(Ends::Count(32), &self.removed, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if self.files.is_some() {
+        if self.files.is_some() || self.more.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.more.is_some() {
+            w.flag(self.more.is_some());
+        }
+        if let Some(v) = &self.more {
+            w.flag(*v);
         }
     }
 
@@ -1107,7 +1133,8 @@ impl Record for KvChangesReply {
         let pairs = r.list(Ends::Count(32), 8, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvPair::read(r))?;
         let removed = r.list(Ends::Count(32), 4, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvNamedKey::read(r))?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { cursor, reset, pairs, removed, files, _extensible: () })
+        let more = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { cursor, reset, pairs, removed, files, more, _extensible: () })
     }
 }
 
@@ -1439,6 +1466,36 @@ impl Record for KvNotify {
 
 impl Message for KvNotify {
     const TYPE: u16 = 111;
+}
+
+/// A key that this session held or waits for has no holder and no expiry.
+/// Rules: K-65.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvPermanent {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub concrete_route: String,
+    /// The key; at most record_value_max bytes.
+    pub key: Vec<u8>,
+    pub _extensible: (),
+}
+
+impl Record for KvPermanent {
+    const OPEN: bool = true;
+
+    fn write(&self, w: &mut Writer) {
+        w.field("concrete_route", "route_bytes_max").text(&self.concrete_route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "record_value_max").blob(&self.key, bounds::RECORD_VALUE_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        Ok(Self { concrete_route, key, _extensible: () })
+    }
+}
+
+impl Message for KvPermanent {
+    const TYPE: u16 = 121;
 }
 
 impl crate::transfer::bodies::File for KvFile {

@@ -251,6 +251,8 @@ pub mod event {
     pub const LEASE_LATE_GRANT: &str = "fitz.lease.late_grant";
     /// A lease is still held, but the program no longer references it.
     pub const LEASE_LEAKED: &str = "fitz.lease.leaked";
+    /// A key that the client held or waits for has no holder and no TTL, so nobody can hold it until it is deleted.
+    pub const KV_KEY_PERMANENT: &str = "fitz.kv.key_permanent";
     /// A subscription ended or has a gap; the count is how many notifications were dropped.
     pub const SUBSCRIPTION_LOST: &str = "fitz.subscription.lost";
     /// An observer changed state; the error gives the cause.

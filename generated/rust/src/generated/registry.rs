@@ -114,6 +114,7 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "kv.release", kind: 120, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvReleaseRequest> },
     RecordCodec { name: "kv.release", kind: 120, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvReleaseReply> },
     RecordCodec { name: "kv.notify", kind: 111, to_broker: false, form: Form::Push, copy: copy::<super::kv::KvNotify> },
+    RecordCodec { name: "kv.permanent", kind: 121, to_broker: false, form: Form::Push, copy: copy::<super::kv::KvPermanent> },
     RecordCodec { name: "queue.enqueue", kind: 200, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueEnqueueRequest> },
     RecordCodec { name: "queue.enqueue", kind: 200, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueEnqueueReply> },
     RecordCodec { name: "queue.reserve", kind: 202, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueReserveRequest> },

@@ -87,7 +87,9 @@ pub mod capability {
     pub const JOB_ENDINGS: u64 = 1 << 33;
     /// WATCH_CONSUMER, and the passed streams in CONSUMER_INFO.
     pub const CONSUMER_WATCH: u64 = 1 << 34;
-    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL), ("stream_control", STREAM_CONTROL), ("kv_control", KV_CONTROL), ("call_headers", CALL_HEADERS), ("job_starts", JOB_STARTS), ("job_endings", JOB_ENDINGS), ("consumer_watch", CONSUMER_WATCH)];
+    /// A holder changes the value of its held key, a warning about a permanent key, and changes that exceed one reply.
+    pub const KV_UPDATES: u64 = 1 << 35;
+    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL), ("stream_control", STREAM_CONTROL), ("kv_control", KV_CONTROL), ("call_headers", CALL_HEADERS), ("job_starts", JOB_STARTS), ("job_endings", JOB_ENDINGS), ("consumer_watch", CONSUMER_WATCH), ("kv_updates", KV_UPDATES)];
 }
 
 /// First byte of a coded envelope.

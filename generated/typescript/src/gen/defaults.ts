@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0xd914951499fb9e46n;
+export const specFingerprint = 0x9ad5fd34deeeffa8n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

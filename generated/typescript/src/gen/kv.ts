@@ -793,7 +793,7 @@ function readKvReadReply(r: Reader): KvReadReply {
 
 /**
  * Put, insert or delete one key without a transaction.
- * Rules: K-41, K-42, K-43, K-44, K-45.
+ * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
  */
 export interface KvWriteRequest {
   /** The keyspace; at most route_bytes_max bytes. */
@@ -814,6 +814,8 @@ export interface KvWriteRequest {
   readonly ifVersion?: bigint | undefined;
   /** The large value and the attachment; at most attachment_list_max items. */
   readonly files?: readonly KvFile[] | undefined;
+  /** Put only if this holder holds the key, and keep the hold. Not with a ttl or a version. */
+  readonly holder?: string | undefined;
 }
 
 function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
@@ -829,11 +831,16 @@ function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
   if (w.flag(v.ifVersion)) {
     w.field('if_version').u64(v.ifVersion);
   }
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.holder !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+  if (v.holder !== undefined) {
+    if (w.flag(v.holder)) {
+      w.uuid(v.holder);
     }
   }
 }
@@ -848,12 +855,13 @@ function readKvWriteRequest(r: Reader): KvWriteRequest {
   const $ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
   const $ifVersion = r.bool() ? r.u64() : undefined;
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { route: $route, key: $key, value: $value, verb: $verb, sync: $sync, wait: $wait, ttl: $ttl, ifVersion: $ifVersion, files: $files };
+  const $holder = r.more && r.bool() ? r.uuid() : undefined;
+  return { route: $route, key: $key, value: $value, verb: $verb, sync: $sync, wait: $wait, ttl: $ttl, ifVersion: $ifVersion, files: $files, holder: $holder };
 }
 
 /**
  * Put, insert or delete one key without a transaction.
- * Rules: K-41, K-42, K-43, K-44, K-45.
+ * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
  */
 export interface KvWriteReply {
   /** The key's new version, or 0 after a delete. */
@@ -915,7 +923,7 @@ function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
 
 /**
  * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
- * Rules: K-50.
+ * Rules: K-50, K-55.
  */
 export interface KvChangesRequest {
   /** The keyspace; at most route_bytes_max bytes. */
@@ -926,6 +934,8 @@ export interface KvChangesRequest {
   readonly cursor: Uint8Array;
   /** How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that. */
   readonly wait: number;
+  /** Changes that exceed one reply may come in several. */
+  readonly paged?: boolean | undefined;
 }
 
 function writeKvChangesRequest(w: Writer, v: KvChangesRequest): void {
@@ -933,6 +943,11 @@ function writeKvChangesRequest(w: Writer, v: KvChangesRequest): void {
   w.field('prefix', 'kv_key_bytes_max').bytes(v.prefix, kvKeyBytesMax);
   w.field('cursor', 'kv_cursor_bytes_max').bytes(v.cursor, kvCursorBytesMax);
   w.field('wait', 'kv_wait_ms_max').u32(v.wait);
+  if (v.paged !== undefined) {
+    if (w.flag(v.paged)) {
+      w.bool(v.paged);
+    }
+  }
 }
 
 function readKvChangesRequest(r: Reader): KvChangesRequest {
@@ -940,12 +955,13 @@ function readKvChangesRequest(r: Reader): KvChangesRequest {
   const $prefix = r.bytes(kvKeyBytesMax);
   const $cursor = r.bytes(kvCursorBytesMax);
   const $wait = r.u32();
-  return { route: $route, prefix: $prefix, cursor: $cursor, wait: $wait };
+  const $paged = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, prefix: $prefix, cursor: $cursor, wait: $wait, paged: $paged };
 }
 
 /**
  * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
- * Rules: K-50.
+ * Rules: K-50, K-55.
  */
 export interface KvChangesReply {
   /** For the next request; at most kv_cursor_bytes_max bytes. */
@@ -962,6 +978,8 @@ export interface KvChangesReply {
   readonly removed: readonly KvNamedKey[];
   /** The large values and attachments of the pairs; at most attachment_list_max items. */
   readonly files?: readonly KvFile[] | undefined;
+  /** Further pages follow, so this one may end within a transaction. */
+  readonly more?: boolean | undefined;
 }
 
 function writeKvChangesReply(w: Writer, v: KvChangesReply): void {
@@ -974,11 +992,16 @@ function writeKvChangesReply(w: Writer, v: KvChangesReply): void {
   w.field('removed', 'kv_changes_page_max', 'reply_value_max');
   w.u32(v.removed.length);
   w.list(v.removed, kvChangesPageMax, replyValueMax, writeKvNamedKey);
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.more !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+  if (v.more !== undefined) {
+    if (w.flag(v.more)) {
+      w.bool(v.more);
     }
   }
 }
@@ -990,7 +1013,8 @@ function readKvChangesReply(r: Reader): KvChangesReply {
   const $pairs = r.list(r.u32(), 8, kvChangesPageMax, replyValueMax, readKvPair);
   const $removed = r.list(r.u32(), 4, kvChangesPageMax, replyValueMax, readKvNamedKey);
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { cursor: $cursor, reset: $reset, pairs: $pairs, removed: $removed, files: $files };
+  const $more = r.more && r.bool() ? r.bool() : undefined;
+  return { cursor: $cursor, reset: $reset, pairs: $pairs, removed: $removed, files: $files, more: $more };
 }
 
 /**
@@ -1305,6 +1329,28 @@ function readKvNotify(r: Reader): KvNotify {
 }
 
 /**
+ * A key that this session held or waits for has no holder and no expiry.
+ * Rules: K-65.
+ */
+export interface KvPermanent {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly concreteRoute: string;
+  /** The key; at most record_value_max bytes. */
+  readonly key: Uint8Array;
+}
+
+function writeKvPermanent(w: Writer, v: KvPermanent): void {
+  w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
+  w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
+}
+
+function readKvPermanent(r: Reader): KvPermanent {
+  const $concreteRoute = r.route(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  return { concreteRoute: $concreteRoute, key: $key };
+}
+
+/**
  * Open a transaction on one route. A read-only one needs read access instead of write access.
  * The broker may reject it with kv.invalid_route, kv.invalid_mode, kv.isolation_conflict, kv.unauthorized, kv.busy.
  * Rules: K-01, K-02, K-15, K-21.
@@ -1507,9 +1553,9 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
 /**
  * Put, insert or delete one key without a transaction.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
- * kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+ * kv.version_conflict, kv.hold_lost, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
  * attachment.not_found.
- * Rules: K-41, K-42, K-43, K-44, K-45.
+ * Rules: K-41, K-42, K-43, K-44, K-45, K-64.
  */
 export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
   name: 'kv.write',
@@ -1546,7 +1592,7 @@ export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
  * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
  * attachment.unsupported.
- * Rules: K-50.
+ * Rules: K-50, K-55.
  */
 export const kvChanges: Operation<KvChangesRequest, KvChangesReply> = {
   name: 'kv.changes',
@@ -1673,3 +1719,9 @@ export const kvFeed: Feed<KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeReq
  * Rules: K-19.
  */
 export const kvNotify: Message<KvNotify> = /* @__PURE__ */ message(111, writeKvNotify, readKvNotify);
+
+/**
+ * A key that this session held or waits for has no holder and no expiry.
+ * Rules: K-65.
+ */
+export const kvPermanent: Message<KvPermanent> = /* @__PURE__ */ message(121, writeKvPermanent, readKvPermanent, true);

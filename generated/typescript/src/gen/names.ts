@@ -149,6 +149,7 @@ export type EventName =
   | 'fitz.lease.release_failed'
   | 'fitz.lease.late_grant'
   | 'fitz.lease.leaked'
+  | 'fitz.kv.key_permanent'
   | 'fitz.subscription.lost'
   | 'fitz.observer.state'
   | 'fitz.rpc.handler_failed'

@@ -82,6 +82,8 @@ export const Capability = {
   jobEndings: 8589934592n,
   /** WATCH_CONSUMER, and the passed streams in CONSUMER_INFO. */
   consumerWatch: 17179869184n,
+  /** A holder changes the value of its held key, a warning about a permanent key, and changes that exceed one reply. */
+  kvUpdates: 34359738368n,
 };
 
 export type { Refusal } from '../base/codec.js';

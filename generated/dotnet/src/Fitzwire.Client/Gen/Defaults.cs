@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0xd914951499fb9e46;
+    public const ulong SpecFingerprint = 0x9ad5fd34deeeffa8;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -1014,7 +1014,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-41, K-42, K-43, K-44, K-45.
+/// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 /// </summary>
 internal sealed record KvWriteRequest
 {
@@ -1048,6 +1048,9 @@ internal sealed record KvWriteRequest
 
     /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<KvFile>? Files { get; init; }
+
+    /// <summary>Put only if this holder holds the key, and keep the hold. Not with a ttl or a version.</summary>
+    public string? Holder { get; init; }
 }
 
 internal static partial class Codecs
@@ -1070,12 +1073,17 @@ internal static partial class Codecs
         {
             w.Field("if_version", "").U64(_ifVersion);
         }
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Holder is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+        if (v.Holder is not null) w.Flag(v.Holder is not null);
+        if (v.Holder is { } _holder)
+        {
+            w.Uuid(_holder);
         }
     }
 
@@ -1090,13 +1098,14 @@ internal static partial class Codecs
         ulong? _ttl = r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
         ulong? _ifVersion = r.Flag() ? r.U64() : null;
         IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
-        return new() { Route = _route, Key = _key, Value = _value, Verb = _verb, Sync = _sync, Wait = _wait, Ttl = _ttl, IfVersion = _ifVersion, Files = _files };
+        string? _holder = r.More && r.Flag() ? r.Uuid() : null;
+        return new() { Route = _route, Key = _key, Value = _value, Verb = _verb, Sync = _sync, Wait = _wait, Ttl = _ttl, IfVersion = _ifVersion, Files = _files, Holder = _holder };
     }
 }
 
 /// <summary>
 /// Put, insert or delete one key without a transaction.
-/// Rules: K-41, K-42, K-43, K-44, K-45.
+/// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 /// </summary>
 internal sealed record KvWriteReply
 {
@@ -1179,7 +1188,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-/// Rules: K-50.
+/// Rules: K-50, K-55.
 /// </summary>
 internal sealed record KvChangesRequest
 {
@@ -1196,6 +1205,9 @@ internal sealed record KvChangesRequest
     /// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
     /// </summary>
     public required uint Wait { get; init; }
+
+    /// <summary>Changes that exceed one reply may come in several.</summary>
+    public bool? Paged { get; init; }
 }
 
 internal static partial class Codecs
@@ -1206,6 +1218,11 @@ internal static partial class Codecs
         w.Field("prefix", "kv_key_bytes_max").Blob(v.Prefix, Bounds.KvKeyBytesMax);
         w.Field("cursor", "kv_cursor_bytes_max").Blob(v.Cursor, Bounds.KvCursorBytesMax);
         w.Field("wait", "kv_wait_ms_max").U32(v.Wait);
+        if (v.Paged is not null) w.Flag(v.Paged is not null);
+        if (v.Paged is { } _paged)
+        {
+            w.Flag(_paged);
+        }
     }
 
     public static KvChangesRequest ReadKvChangesRequest(Reader r)
@@ -1214,13 +1231,14 @@ internal static partial class Codecs
         byte[] _prefix = r.Blob(Bounds.KvKeyBytesMax);
         byte[] _cursor = r.Blob(Bounds.KvCursorBytesMax);
         uint _wait = r.U32();
-        return new() { Route = _route, Prefix = _prefix, Cursor = _cursor, Wait = _wait };
+        bool? _paged = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, Prefix = _prefix, Cursor = _cursor, Wait = _wait, Paged = _paged };
     }
 }
 
 /// <summary>
 /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-/// Rules: K-50.
+/// Rules: K-50, K-55.
 /// </summary>
 internal sealed record KvChangesReply
 {
@@ -1244,6 +1262,9 @@ internal sealed record KvChangesReply
 
     /// <summary>The large values and attachments of the pairs; at most attachment_list_max items.</summary>
     public IReadOnlyList<KvFile>? Files { get; init; }
+
+    /// <summary>Further pages follow, so this one may end within a transaction.</summary>
+    public bool? More { get; init; }
 }
 
 internal static partial class Codecs
@@ -1259,12 +1280,17 @@ internal static partial class Codecs
         w.Field("removed", "kv_changes_page_max", "reply_value_max");
         w.U32((uint)v.Removed.Count);
         w.List(v.Removed, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, WriteKvNamedKey);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.More is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+        if (v.More is not null) w.Flag(v.More is not null);
+        if (v.More is { } _more)
+        {
+            w.Flag(_more);
         }
     }
 
@@ -1276,7 +1302,8 @@ internal static partial class Codecs
         IReadOnlyList<KvPair> _pairs = r.List(r.U32(), 8, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, ReadKvPair);
         IReadOnlyList<KvNamedKey> _removed = r.List(r.U32(), 4, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, ReadKvNamedKey);
         IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
-        return new() { Cursor = _cursor, Reset = _reset, Pairs = _pairs, Removed = _removed, Files = _files };
+        bool? _more = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Cursor = _cursor, Reset = _reset, Pairs = _pairs, Removed = _removed, Files = _files, More = _more };
     }
 }
 
@@ -1689,6 +1716,35 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>
+/// A key that this session held or waits for has no holder and no expiry.
+/// Rules: K-65.
+/// </summary>
+internal sealed record KvPermanent
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string ConcreteRoute { get; init; }
+
+    /// <summary>The key; at most record_value_max bytes.</summary>
+    public required byte[] Key { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvPermanent(Writer w, KvPermanent v)
+    {
+        w.Field("concrete_route", "route_bytes_max").Text(v.ConcreteRoute, Bounds.RouteBytesMax);
+        w.Field("key", "record_value_max").Blob(v.Key, Bounds.RecordValueMax);
+    }
+
+    public static KvPermanent ReadKvPermanent(Reader r)
+    {
+        string _concreteRoute = r.Route(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.RecordValueMax);
+        return new() { ConcreteRoute = _concreteRoute, Key = _key };
+    }
+}
+
 internal static partial class Operations
 {
     /// <summary>
@@ -1908,9 +1964,9 @@ internal static partial class Operations
     /// <summary>
     /// Put, insert or delete one key without a transaction.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
-    /// kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+    /// kv.version_conflict, kv.hold_lost, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
     /// attachment.not_found.
-    /// Rules: K-41, K-42, K-43, K-44, K-45.
+    /// Rules: K-41, K-42, K-43, K-44, K-45, K-64.
     /// </summary>
     public static readonly Operation<KvWriteRequest, KvWriteReply> KvWrite = new()
     {
@@ -1950,7 +2006,7 @@ internal static partial class Operations
     /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
     /// attachment.unsupported.
-    /// Rules: K-50.
+    /// Rules: K-50, K-55.
     /// </summary>
     public static readonly Operation<KvChangesRequest, KvChangesReply> KvChanges = new()
     {
@@ -2077,6 +2133,12 @@ internal static partial class Messages
     /// Rules: K-19.
     /// </summary>
     public static readonly Message<KvNotify> KvNotify = new(111, Codecs.WriteKvNotify, Codecs.ReadKvNotify);
+
+    /// <summary>
+    /// A key that this session held or waits for has no holder and no expiry.
+    /// Rules: K-65.
+    /// </summary>
+    public static readonly Message<KvPermanent> KvPermanent = new(121, Codecs.WriteKvPermanent, Codecs.ReadKvPermanent, open: true);
 }
 
 internal static partial class Feeds

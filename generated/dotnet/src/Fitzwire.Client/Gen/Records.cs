@@ -100,6 +100,7 @@ internal static class Records
         RecordCodec.Of("kv.release", 120, false, false, Operations.KvRelease.Request),
         RecordCodec.Of("kv.release", 120, true, true, Operations.KvRelease.Reply),
         RecordCodec.Of("kv.notify", 111, true, false, Messages.KvNotify),
+        RecordCodec.Of("kv.permanent", 121, true, false, Messages.KvPermanent),
         RecordCodec.Of("queue.enqueue", 200, false, false, Operations.QueueEnqueue.Request),
         RecordCodec.Of("queue.enqueue", 200, true, true, Operations.QueueEnqueue.Reply),
         RecordCodec.Of("queue.reserve", 202, false, false, Operations.QueueReserve.Request),

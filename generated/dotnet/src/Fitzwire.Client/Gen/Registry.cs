@@ -46,6 +46,7 @@ internal static class Registry
         118 => RecordClass.Request,
         119 => RecordClass.Request,
         120 => RecordClass.Request,
+        121 => RecordClass.Push,
         200 => RecordClass.Request,
         202 => RecordClass.Request,
         203 => RecordClass.Request,

@@ -104,12 +104,17 @@ internal enum Capability : ulong
 
     /// <summary>WATCH_CONSUMER, and the passed streams in CONSUMER_INFO.</summary>
     ConsumerWatch = 0x400000000,
+
+    /// <summary>
+    /// A holder changes the value of its held key, a warning about a permanent key, and changes that exceed one reply.
+    /// </summary>
+    KvUpdates = 0x800000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x7ffff000f;
+    public const Capability Announced = (Capability)0xfffff000f;
 }
 
 internal static class Refusals

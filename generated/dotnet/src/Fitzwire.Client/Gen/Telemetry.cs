@@ -339,6 +339,11 @@ public static class FitzTelemetry
     /// <summary>A lease is still held, but the program no longer references it.</summary>
     public const string LeaseLeakedEvent = "fitz.lease.leaked";
 
+    /// <summary>
+    /// A key that the client held or waits for has no holder and no TTL, so nobody can hold it until it is deleted.
+    /// </summary>
+    public const string KvKeyPermanentEvent = "fitz.kv.key_permanent";
+
     /// <summary>A subscription ended or has a gap; the count is how many notifications were dropped.</summary>
     public const string SubscriptionLostEvent = "fitz.subscription.lost";
 

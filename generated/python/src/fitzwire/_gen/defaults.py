@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0xD914951499FB9E46
+SPEC_FINGERPRINT: Final = 0x9AD5FD34DEEEFFA8
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -823,7 +823,7 @@ def read_kv_read_reply(r: Reader) -> KvReadReply:
 @dataclass(slots=True, kw_only=True)
 class KvWriteRequest:
     """Put, insert or delete one key without a transaction.
-    Rules: K-41, K-42, K-43, K-44, K-45.
+    Rules: K-41, K-42, K-43, K-44, K-45, K-64.
     """
 
     route: str
@@ -844,6 +844,8 @@ class KvWriteRequest:
     """The version that the key must have, or 0 if it must be absent. Not for an insert."""
     files: tuple[KvFile, ...] | None = None
     """The large value and the attachment; at most attachment_list_max items."""
+    holder: str | None = None
+    """Put only if this holder holds the key, and keep the hold. Not with a ttl or a version."""
 
 
 def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
@@ -864,6 +866,11 @@ def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+    elif v.holder is not None:
+        w.flag(False)
+    if v.holder is not None:
+        w.flag(True)
+        w.uuid(v.holder)
 
 
 def read_kv_write_request(r: Reader) -> KvWriteRequest:
@@ -876,6 +883,7 @@ def read_kv_write_request(r: Reader) -> KvWriteRequest:
     _ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
     _if_version = r.u64() if r.flag() else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    _holder = r.uuid() if r.more and r.flag() else None
     return KvWriteRequest(
         route=_route,
         key=_key,
@@ -886,13 +894,14 @@ def read_kv_write_request(r: Reader) -> KvWriteRequest:
         ttl=_ttl,
         if_version=_if_version,
         files=_files,
+        holder=_holder,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class KvWriteReply:
     """Put, insert or delete one key without a transaction.
-    Rules: K-41, K-42, K-43, K-44, K-45.
+    Rules: K-41, K-42, K-43, K-44, K-45, K-64.
     """
 
     version: int
@@ -957,7 +966,7 @@ def read_kv_begin_wait_reply(r: Reader) -> KvBeginWaitReply:
 @dataclass(slots=True, kw_only=True)
 class KvChangesRequest:
     """Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-    Rules: K-50.
+    Rules: K-50, K-55.
     """
 
     route: str
@@ -968,6 +977,8 @@ class KvChangesRequest:
     """From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes."""
     wait: int
     """How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that."""
+    paged: bool | None = None
+    """Changes that exceed one reply may come in several."""
 
 
 def write_kv_changes_request(w: Writer, v: KvChangesRequest) -> None:
@@ -975,6 +986,9 @@ def write_kv_changes_request(w: Writer, v: KvChangesRequest) -> None:
     w.field("prefix", "kv_key_bytes_max").blob(v.prefix, KV_KEY_BYTES_MAX)
     w.field("cursor", "kv_cursor_bytes_max").blob(v.cursor, KV_CURSOR_BYTES_MAX)
     w.field("wait", "kv_wait_ms_max").u32(v.wait)
+    if v.paged is not None:
+        w.flag(True)
+        w.flag(v.paged)
 
 
 def read_kv_changes_request(r: Reader) -> KvChangesRequest:
@@ -982,13 +996,14 @@ def read_kv_changes_request(r: Reader) -> KvChangesRequest:
     _prefix = r.blob(KV_KEY_BYTES_MAX)
     _cursor = r.blob(KV_CURSOR_BYTES_MAX)
     _wait = r.u32()
-    return KvChangesRequest(route=_route, prefix=_prefix, cursor=_cursor, wait=_wait)
+    _paged = r.flag() if r.more and r.flag() else None
+    return KvChangesRequest(route=_route, prefix=_prefix, cursor=_cursor, wait=_wait, paged=_paged)
 
 
 @dataclass(slots=True, kw_only=True)
 class KvChangesReply:
     """Read the keys of a prefix that have changed since a cursor, and wait if there is none.
-    Rules: K-50.
+    Rules: K-50, K-55.
     """
 
     cursor: bytes
@@ -1003,6 +1018,8 @@ class KvChangesReply:
     """The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max bytes."""
     files: tuple[KvFile, ...] | None = None
     """The large values and attachments of the pairs; at most attachment_list_max items."""
+    more: bool | None = None
+    """Further pages follow, so this one may end within a transaction."""
 
 
 def write_kv_changes_reply(w: Writer, v: KvChangesReply) -> None:
@@ -1020,6 +1037,11 @@ def write_kv_changes_reply(w: Writer, v: KvChangesReply) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+    elif v.more is not None:
+        w.flag(False)
+    if v.more is not None:
+        w.flag(True)
+        w.flag(v.more)
 
 
 def read_kv_changes_reply(r: Reader) -> KvChangesReply:
@@ -1029,7 +1051,8 @@ def read_kv_changes_reply(r: Reader) -> KvChangesReply:
     _pairs = r.items(r.u32(), 8, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, read_kv_pair)
     _removed = r.items(r.u32(), 4, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, read_kv_named_key)
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvChangesReply(cursor=_cursor, reset=_reset, pairs=_pairs, removed=_removed, files=_files)
+    _more = r.flag() if r.more and r.flag() else None
+    return KvChangesReply(cursor=_cursor, reset=_reset, pairs=_pairs, removed=_removed, files=_files, more=_more)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1347,6 +1370,29 @@ def read_kv_notify(r: Reader) -> KvNotify:
     _mutation_count = r.u64()
     return KvNotify(subscription_id=_subscription_id, concrete_route=_concrete_route, mutation_count=_mutation_count)
 
+
+@dataclass(slots=True, kw_only=True)
+class KvPermanent:
+    """A key that this session held or waits for has no holder and no expiry.
+    Rules: K-65.
+    """
+
+    concrete_route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most record_value_max bytes."""
+
+
+def write_kv_permanent(w: Writer, v: KvPermanent) -> None:
+    w.field("concrete_route", "route_bytes_max").text(v.concrete_route, ROUTE_BYTES_MAX)
+    w.field("key", "record_value_max").blob(v.key, RECORD_VALUE_MAX)
+
+
+def read_kv_permanent(r: Reader) -> KvPermanent:
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    return KvPermanent(concrete_route=_concrete_route, key=_key)
+
 KV_BEGIN: Final[Operation[KvBeginRequest, KvBeginReply]] = Operation(
     name="kv.begin",
     domain="kv",
@@ -1549,9 +1595,9 @@ KV_WRITE: Final[Operation[KvWriteRequest, KvWriteReply]] = Operation(
 )
 """Put, insert or delete one key without a transaction.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
-kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+kv.version_conflict, kv.hold_lost, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
 attachment.not_found.
-Rules: K-41, K-42, K-43, K-44, K-45.
+Rules: K-41, K-42, K-43, K-44, K-45, K-64.
 """
 
 KV_BEGIN_WAIT: Final[Operation[KvBeginWaitRequest, KvBeginWaitReply]] = Operation(
@@ -1586,7 +1632,7 @@ KV_CHANGES: Final[Operation[KvChangesRequest, KvChangesReply]] = Operation(
 """Read the keys of a prefix that have changed since a cursor, and wait if there is none.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
 attachment.unsupported.
-Rules: K-50.
+Rules: K-50, K-55.
 """
 
 KV_GET_MANY: Final[Operation[KvGetManyRequest, KvGetManyReply]] = Operation(
@@ -1693,4 +1739,9 @@ KV_FEED: Final[Feed[KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest]]
 KV_NOTIFY: Final[Message[KvNotify]] = Message(type=111, write=write_kv_notify, read=read_kv_notify)
 """A commit or an expiry has changed a keyspace.
 Rules: K-19.
+"""
+
+KV_PERMANENT: Final[Message[KvPermanent]] = Message(type=121, write=write_kv_permanent, read=read_kv_permanent, open=True)
+"""A key that this session held or waits for has no holder and no expiry.
+Rules: K-65.
 """

@@ -151,6 +151,7 @@ EventName: TypeAlias = Literal[
     "fitz.lease.release_failed",
     "fitz.lease.late_grant",
     "fitz.lease.leaked",
+    "fitz.kv.key_permanent",
     "fitz.subscription.lost",
     "fitz.observer.state",
     "fitz.rpc.handler_failed",

@@ -35,6 +35,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     118: "request",
     119: "request",
     120: "request",
+    121: "push",
     200: "request",
     202: "request",
     203: "request",

@@ -88,6 +88,8 @@ class Capability(IntFlag):
     """
     CONSUMER_WATCH = 0x400000000
     """WATCH_CONSUMER, and the passed streams in CONSUMER_INFO."""
+    KV_UPDATES = 0x800000000
+    """A holder changes the value of its held key, a warning about a permanent key, and changes that exceed one reply."""
 
 
 CODED_STATUS: Final = 1

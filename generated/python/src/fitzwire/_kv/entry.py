@@ -112,6 +112,7 @@ async def write_key(
     ttl: Seconds | timedelta | None = None,
     if_version: int | None = None,
     attachment: Attachment | None = None,
+    holder: str | None = None,
 ) -> int:
     """Sends WRITE, and returns the key's new version."""
     op = WRITES[verb]
@@ -125,6 +126,7 @@ async def write_key(
             wait=0,
             ttl=ttl_ms(ttl),
             if_version=condition("if_version", if_version),
+            holder=holder,
         )
         request = await upload_large_value(engine, op, attachment, request)
 

@@ -16,11 +16,13 @@ from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.method import SECOND_MS
 from .._core.service import Service
-from .._core.session import Session
+from .._core.session import Session, decode
 from .._core.tenure import OnLost, Tenure, TenureHandle
+from .._core.window import Data
 from .._gen import kv as wire
 from .._gen.bounds import WRITER_WAIT_MS_MAX
 from .._gen.defaults import CONTENTION_BACKOFF
+from .entry import write_key
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +79,8 @@ class Claim:
 class Holds(Service):
     """The keys that a client holds, waits for or releases."""
 
+    receives = (wire.KV_PERMANENT.type,)
+
     def __init__(self, engine: Engine) -> None:
         super().__init__(engine)
         self.held: set[Hold] = set()
@@ -91,6 +95,11 @@ class Holds(Service):
     def opened(self, session: Session, restarted: bool) -> None:
         for hold in list(self.held):
             hold.renew_now()
+
+    def received(self, session: Session, type: int, value: bytes) -> None:
+        push = decode(wire.KV_PERMANENT, value, "a warning about a key")
+        event = FitzEvent(name="fitz.kv.key_permanent", route=push.concrete_route)
+        self.engine.warn(event, f" (key {show_key(push.key)})")
 
     def time_left(self) -> Seconds:
         return min((hold.deadline for hold in self.held), default=inf) - self.engine.clock.now()
@@ -153,6 +162,18 @@ class Hold(Tenure[FitzError]):
                 self._end(self.claim.lost(f"the client may no longer write the key: {error.text}", error))
             raise
 
+    async def set_value(self, value: Data) -> None:
+        self.look()
+        if self.state != "held":
+            raise self.ending()
+        claim = self.claim
+        try:
+            await write_key(self.engine, wire.KvVerb.PUT, claim.route, claim.key, value, buffered=False, holder=claim.holder)
+        except FitzError as error:
+            if error.code == "kv.hold_lost":
+                self._end(claim.named(error))
+            raise
+
     def _expire(self) -> None:
         if self._end(self.claim.lost("no extension succeeded before the deadline")):
             self._after_margin(lambda: self._holds.free(self.claim))
@@ -186,11 +207,20 @@ class HeldKey(TenureHandle[FitzError]):
 
     @property
     def version(self) -> int:
-        """The key's version, which is the fencing token: it rises with every holder, even across restarts.
+        """The version with which the key was inserted, which is the fencing token.
 
-        Pass it to `Commit.check`, and the commit fails once the key is gone or has another holder.
+        It rises with every holder, even across restarts, and `set_value` does not change it. Pass it to
+        `Commit.check`, and the commit fails once the key is gone or has another holder.
         """
         return self._hold.version
+
+    async def set_value(self, value: Data) -> None:
+        """Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`.
+
+        It raises `kv.hold_lost` if the key was lost, `handle.stale` if it was released, and `conn.unsupported` if the
+        broker lacks the capability kv_updates.
+        """
+        await self._hold.set_value(value)
 
     async def release(self) -> None:
         """Ends the hold at once, and waits until the broker has deleted the key.

@@ -69,6 +69,7 @@ class View:
         self._route = route
         self._prefix = prefix
         self._pairs: dict[bytes, KvPair] = {}
+        self._pending: dict[bytes, KvPair | None] = {}  # from pages that are not applied yet; None for an absent key
         self._cursor = b""
 
     async def follow(self) -> list[KvChange] | None:
@@ -98,6 +99,7 @@ class View:
                 session = await engine.ready()
                 if not session.capabilities & Capability.KV_CONTROL:
                     return None
+                request.paged = True if session.capabilities & Capability.KV_UPDATES else None
                 return await session.exchange(op, request, timeout, parks=True)
         except FitzError as error:
             if is_unsent(error):
@@ -105,7 +107,10 @@ class View:
             raise
 
     async def _apply(self, reply: wire.KvChangesReply) -> list[KvChange] | None:
-        """Applies all of a reply or nothing. Returns None if a large value is gone, so that the reply is outdated."""
+        """Applies all of a reply or nothing. Returns None if a large value is gone, so that the reply is outdated.
+
+        The differences come with the last page, because an earlier one may end within a transaction.
+        """
         present: list[KvPair] = []
         with naming(wire.KV_CHANGES, self._route):
             for index, pair in enumerate(reply.pairs):
@@ -117,7 +122,13 @@ class View:
                         return None
                     raise
                 present.append(KvPair(pair.key, value, payloads.attachment))
-            changes = self._update(present, [one.key for one in reply.removed])
+            self._pending.update((pair.key, pair) for pair in present)
+            self._pending.update((one.key, None) for one in reply.removed)
+            if reply.more:
+                return []
+            pending, self._pending = self._pending, {}
+            absent = [key for key, pair in pending.items() if pair is None]
+            changes = self._update([pair for pair in pending.values() if pair is not None], absent)
             check_count(len(self._pairs))
         return changes
 
@@ -129,6 +140,7 @@ class View:
             async for pair in tx.scan(prefix=self._prefix):
                 found[pair.key] = pair
                 check_count(len(found))
+        self._pending = {}
         return self._update(list(found.values()), [key for key in self._pairs if key not in found])
 
     def _update(self, present: list[KvPair], absent: list[bytes]) -> list[KvChange]:

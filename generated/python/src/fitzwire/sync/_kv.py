@@ -44,6 +44,10 @@ class HeldKey(TenureHandle[fitzwire.HeldKey, FitzError]):
         """The key's version, which is the fencing token for `Commit.check`."""
         return self._inner.version
 
+    def set_value(self, value: Data) -> None:
+        """Changes the key's value, and keeps the hold and its `version`. It returns once that is durable."""
+        self._loop.run(lambda: self._inner.set_value(value))
+
 
 class KvTransaction(Handle[fitzwire.KvTransaction]):
     """A transaction while its block runs. If a write fails, so does the rest, and nothing is committed."""

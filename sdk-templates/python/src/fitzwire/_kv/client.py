@@ -172,7 +172,7 @@ class KvClient(KvMethods):
         reconnects and restarts, until an error, a cancelled read, or until the generator is closed or dropped.
 
         It keeps the prefix in memory, at most obs_view_items_max keys, and receives only what has changed. It rereads
-        the whole prefix after a broker restart or a very large change, and for every commit if the broker lacks the
+        the whole prefix after a broker restart or a deleted range, and for every commit if the broker lacks the
         capability kv_control.
         """
         return watch_prefix(self._engine, route, prefix)

@@ -99,6 +99,7 @@ func init() {
 		"kv.get_many":     on(getMany),
 		"kv.hold":         on(hold),
 		"kv.held":         on(heldStatus),
+		"kv.set_value":    on(setHeldValue),
 		"kv.release":      on(act((*fitz.HeldKey).Release)),
 
 		"commit.apply": on(applyCommit),

@@ -135,6 +135,10 @@ func heldStatus(_ context.Context, c *call, h *fitz.HeldKey) (result, error) {
 	return c.withState(result{"version": h.Version()}, h), nil
 }
 
+func setHeldValue(ctx context.Context, c *call, h *fitz.HeldKey) (result, error) {
+	return nil, h.SetValue(ctx, c.Args.Bytes)
+}
+
 func keyAttachment(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {
 	a, err := tx.Attachment(ctx, string(c.Args.Key))
 	return attached(result{}, a), err

@@ -40,7 +40,7 @@ var hello = result{
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
 		"wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule", "workers",
-		"transfer", "levels", "kv_control", "stream_control", "quic",
+		"transfer", "levels", "kv_control", "kv_updates", "stream_control", "quic",
 	},
 }
 
