@@ -3956,9 +3956,21 @@
   edits:
   - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      j.HasSuccessor {
+      case j.HasSuccessor &&
     put: |-
-      j.HasSuccessor && !fault("queue.replaced-job-retried") {
+      case j.HasSuccessor && !fault("queue.replaced-job-retried") &&
+
+- id: queue.undecodable-for-ever
+  side: broker
+  breaks: [Q-90]
+  what: retries a job that does not decode without end, so that it holds its group
+  killed_by: [CONTROL-UNDECODABLE]
+  edits:
+  - file: broker/queue/internal/outcome/outcome.go
+    find: |-
+      undecodableFor >= o.UndecodableFor:
+    put: |-
+      undecodableFor >= o.UndecodableFor && !fault("queue.undecodable-for-ever"):
 
 - id: queue.dead-letter-stays
   side: broker
@@ -3978,11 +3990,11 @@
   what: keeps a record as the queue's policy says, although its job has a time of its own
   killed_by: [CONTROL-RECORDS]
   edits:
-  - file: broker/queue/internal/backlog/job.go
+  - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      x.HasKeep {
+      x.HasKeep && !x.KeepIsDefault {
     put: |-
-      x.HasKeep && !fault("queue.own-keep-ignored") {
+      x.HasKeep && !x.KeepIsDefault && !fault("queue.own-keep-ignored") {
 
 - id: queue.result-lost
   side: broker

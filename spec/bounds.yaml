@@ -758,6 +758,10 @@ bounds:
     {default: 3, unit: "unconfirmed retries", scope: "message", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "dead letter (Q-47)",
      because: "A job that always finishes just after its timeout must not repeat forever."}
+  queue_undecodable_ms:
+    {default: 3600000, unit: "ms", scope: "job without a limit of attempts that its workers cannot decode", chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "dead letter (Q-90)",
+     because: "A rolling deploy brings a worker that can decode it, but a malformed job must not hold its group forever."}
   queue_lenient_losses:
     {default: 0, least: 0, unit: "0 for off, 1 for on", scope: "loss on a message's last attempt", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "—",

@@ -246,8 +246,9 @@ clauses:
   Q-65: {proof: [{test: broker/queue TestTimesInMilliseconds}, {scenario: queue/CONTROL-TIMES}]}
   Q-66: {proof: [{test: broker/queue TestGroupsRunInOrderAndTakeTurns}, {test: broker/queue TestSuccessorWaitsUntilTheEndIsDurable}, {test: broker/queue TestControlModel}, {test: broker/cluster TestSimulation}, {scenario: queue/CONTROL-GROUPS}]}
   Q-67: {proof: [{test: broker/queue TestStubKeepsThePlacesOfARemovedJob}, {test: broker/queue TestStubOfAKeptReservationIsStored}, {scenario: queue/CONTROL-FORCE}]}
-  Q-68: {proof: [{test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
-  Q-70: {proof: [{test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-68: {proof: [{test: broker/queue TestReplacedJobIsCancelledHoweverItsAttemptEnds}, {test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
+  Q-90: {proof: [{scenario: queue/CONTROL-UNDECODABLE}, {scenario: queue/CONTROL-SDK-UNDECODABLE}, {test: broker/queue TestUndecodableJobHasAnHourAcrossRestarts}, {test: broker/queue TestDecodingResetsTheHour}]}
+  Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {scenario: queue/CONTROL-RECORDS}]}
   Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
@@ -487,8 +488,8 @@ clauses:
   PL-02: {proof: [{test: sdk-templates/go/package/tests TestJSONWritesItsVectors}, {test: sdk-templates/go/package/tests TestJSONWritesNilCollectionsAsEmptyWithoutChangingTheValue}]}
   PL-03: {proof: [{test: sdk-templates/go/package/tests TestJSONReadsTheVectorsOfEverySDK}, {test: sdk-templates/go/package/tests TestJSONNamesThePathOfWhatDoesNotDecode}]}
   PL-04: {proof: [{test: sdk-templates/go/package/tests TestJSONRejectsTheVectorsAndNamesTheField}, {test: sdk-templates/go/package/tests TestJSONNamesThePathOfWhatDoesNotEncode}, {test: sdk-templates/go/package/tests TestTypedValueThatDoesNotEncodeIsNotSent}]}
-  PL-05: {proof: [{test: sdk-templates/go/package/tests TestTypedJobThatDoesNotDecodeIsADeadLetter}, {test: sdk-templates/go/package/tests TestTypedResultOutcomes}]}
-  PL-06: {proof: [{test: sdk-templates/go/package/tests TestTypedResultIsKept}]}
+  PL-05: {proof: [{test: sdk-templates/go/package/tests TestNewerWorkerTakesTheJobThatAnOlderCannotDecode}, {test: sdk-templates/go/package/tests TestUndecodableRecordHoldsItsStreamForAnHour}, {test: sdk-templates/go/package/tests TestTypedJobThatDoesNotDecodeIsADeadLetter}, {test: sdk-templates/go/package/tests TestTypedResultOutcomes}]}
+  PL-06: {proof: [{test: sdk-templates/go/package/tests TestPolicyPrecedesTheTypedKeep}, {test: sdk-templates/go/package/tests TestTypedResultIsKept}]}
   PL-07: {proof: [{test: sdk-templates/go/package/tests TestTypedStreamContinuesAfterABadRecord}, {test: sdk-templates/go/package/tests TestTypedKVContinuesAfterABadValue}, {test: sdk-templates/go/package/tests TestTypedSubscriptionContinuesAfterABadNotice}]}
   PL-08: {proof: [{test: sdk-templates/go/package/tests TestTypedCallNamesTheFieldToItsCaller}]}
   # queue.md

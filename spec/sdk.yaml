@@ -61,6 +61,7 @@ defaults:
   queue_stuck_log_interval: {value: 60, unit: s, clause: Q-32}
   queue_log_interval: {value: 10, unit: s, clause: Q-39}          # between log records of one kind from a consumer or an outbox
   queue_fetch_pause: {value: 5, unit: s, clause: T-46}            # how long a job is snoozed after its body could not be fetched
+  queue_undecodable_attempts: {value: 24, unit: attempts, clause: Q-90}   # about an hour of backoff, for a broker without job_endings
   queue_keyed_resend: {value: 10, unit: s, clause: Q-30}          # how long after its first write a send with a key may be resent
   result_keep: {value: 86400, unit: s}                            # how long a typed queue with a result type keeps a finished job
   redial_fraction: {value: 4, unit: parts of the time left, clause: K-39}   # the longest reconnect delay while a key is held

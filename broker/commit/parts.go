@@ -140,7 +140,7 @@ func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
 		Body: p.Body, Delay: p.Delay, MaxAttempts: p.MaxAttempts, ExpiresAfter: p.ExpiresAfter,
 		Priority: p.Priority, Group: string(p.Group), Unique: string(p.Unique), Replace: p.Replace,
 		KeepFinished: p.KeepFinished, HasKeepFinished: p.HasKeepFinished, RunAt: p.RunAt, HasRunAt: p.HasRunAt,
-		DelayFraction: p.DelayFraction, ExpiresAfterFraction: p.ExpiresAfterFraction,
+		DelayFraction: p.DelayFraction, ExpiresAfterFraction: p.ExpiresAfterFraction, DefaultKeepFinished: p.DefaultKeepFinished,
 	}
 	size := len(p.Route) + len(p.Body) + len(p.Group) + len(p.Unique)
 	for h := range p.Headers.All() {

@@ -92,14 +92,14 @@ func (a *attempts) end(j *backlog.Job, e outcome.Event) {
 	submitBuffered(a.family, batch)
 }
 
-// endIn is end with the caller's batch. Only a death that the job's group, its unique key or a WAIT
-// would see is synced first: the job could otherwise run again after them.
+// endIn is end with the caller's batch. Only a cancellation, or a death that the job's group, its unique
+// key or a WAIT would see, is synced first: the job could otherwise run again after them.
 func (a *attempts) endIn(batch *store.Batch, j *backlog.Job, e outcome.Event) {
 	f, x := a.family, a.decide(j, e)
 	if x.Lost {
 		f.domain.metrics.LostTotal.Inc()
 	}
-	if x.to == backlog.Dead && (j.Chained() || f.waiters.await(j)) {
+	if x.Cancel || x.to == backlog.Dead && (j.Chained() || f.waiters.await(j)) {
 		changes := &settlements{}
 		changes.fail(f, x)
 		changes.submit(f)
@@ -157,6 +157,32 @@ func (a *attempts) lose(j *backlog.Job, kind outcome.Kind, blame backlog.Blame) 
 		kind = outcome.Released
 	}
 	a.end(j, outcome.Event{Kind: kind, Alone: blame == backlog.Alone})
+}
+
+// superseded cancels the jobs that a start or a takeover has found waiting in front of their
+// successors, one slice at a time. It is a timer, because loading writes nothing.
+type superseded struct {
+	timer.Deadline
+	family *family
+}
+
+// cancelSuperseded starts that task, if there are such jobs.
+func (a *attempts) cancelSuperseded() {
+	if f := a.family; len(f.jobs.Superseded(1)) > 0 {
+		f.wheel.Add(&superseded{family: f})
+	}
+}
+
+// Expire is part of timer.Task.
+func (s *superseded) Expire() {
+	f := s.family
+	jobs := f.jobs.Superseded(bounds.StorageSliceMax)
+	for _, j := range jobs {
+		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
+	}
+	if len(jobs) == bounds.StorageSliceMax {
+		f.wheel.Set(s, f.Clock.Now().Add(time.Millisecond)) // others get the lock meanwhile
+	}
 }
 
 // reportDead counts and logs a new dead letter. Route and reason are attributes, which the log's

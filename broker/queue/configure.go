@@ -25,6 +25,11 @@ func (d *Domain) CanControl() bool {
 	return d.Format == nil || d.Format() >= store.FirstFormatWithJobControl
 }
 
+// HasJobEndings reports whether the data has the format that the capability job_endings needs.
+func (d *Domain) HasJobEndings() bool {
+	return d.Format == nil || d.Format() >= store.FirstFormatWithJobEndings
+}
+
 // Configure changes the policy of a queue, and replies once that is durable. A full store takes it
 // too, because pausing and keep_dead are ways out of that state.
 func (d *Domain) Configure(s peer.Session, call peer.Call, r pattern.Route, view wire.QueueConfigureRequestView) {

@@ -59,7 +59,11 @@ func TestExclusiveJobOutlastsItsSession(t *testing.T) {
 				forged.Token++
 				equal(t, other.stale(outcome(forged, release, "")), 1)
 				ending.end(other, d)
-				other.take(9, ending.next)
+				if name == "unique key" { // a replaced job never runs again
+					other.take(9, "a2")
+				} else {
+					other.take(9, ending.next)
+				}
 				equal(t, w.Queue().Verify(), nil)
 			})
 		}

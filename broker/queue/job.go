@@ -38,7 +38,11 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 		LifetimeMs:  int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
 		MaxAttempts: e.MaxAttempts, Priority: int8(e.Priority), HeaderBytes: uint16(domain.HeaderBytes(e.Headers)),
 	}
-	d.SetExtras(rows.Extras{Group: e.Group, Unique: e.Unique, KeepMs: int64(e.KeepFinished), HasKeep: e.HasKeepFinished})
+	x := rows.Extras{Group: e.Group, Unique: e.Unique, KeepMs: int64(e.KeepFinished), HasKeep: e.HasKeepFinished}
+	if !x.HasKeep && e.DefaultKeepFinished > 0 {
+		x.KeepMs, x.HasKeep, x.KeepIsDefault = int64(e.DefaultKeepFinished), true, true
+	}
+	d.SetExtras(x)
 	switch {
 	case d.LifetimeMs > 0 && d.LifetimeMs <= d.DelayMs:
 		return Job{}, errors.New("expires_after must be longer than the delay")
@@ -117,6 +121,18 @@ func checkHeaders(headers []wire.QueueHeader) error {
 		}
 	}
 	return domain.CheckHeaderNames(headers)
+}
+
+// withKeepResolved returns the job for a data format that cannot store a default of keep_finished. The
+// policy at the time of sending decides instead.
+func (j Job) withKeepResolved(p *rows.Policy) *Job {
+	x := *j.options.Extras()
+	x.KeepIsDefault = false
+	if p.KeepFinished > 0 {
+		x.KeepMs, x.HasKeep = 0, false
+	}
+	j.options.SetExtras(x)
+	return &j
 }
 
 // instance returns the job as it is sent now.

@@ -114,6 +114,7 @@ func (d *Domain) load(stored store.Reader) error {
 	for _, f := range familiesWhere(d, nil) {
 		if stored.Shows(f.Number) {
 			f.Do(f.sweeper.Schedule)
+			f.Do(f.attempts.cancelSuperseded)
 		}
 	}
 	return nil

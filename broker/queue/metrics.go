@@ -77,6 +77,7 @@ func exportLabels(m *metrics.Queue) {
 	}
 	for _, label := range []string{
 		outcome.DeadOfAttempts, outcome.DeadOfRejection, outcome.DeadOfExpiry, outcome.DeadOfCorruption, outcome.DeadOfUnconfirmed,
+		outcome.DeadOfUndecodable,
 	} {
 		m.DeadLettersTotal.WithLabelValues(label)
 	}

@@ -247,6 +247,7 @@ func (x *Mirror) handOver(d *Domain) error {
 			}
 			x.endStep(from)
 			f.sweeper.Schedule()
+			f.attempts.cancelSuperseded()
 		})
 	}
 	for number, skipped := range x.skipped {

@@ -136,6 +136,8 @@ func setAside(f *family, r *matching.Request, j *backlog.Job, now clock.Instant)
 		f.attempts.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
 	case f.jobs.UnconfirmedTooOften(j): // its last count arrived while another outcome was being stored
 		f.attempts.end(j, outcome.Event{Kind: outcome.Unconfirmed})
+	case j.HasSuccessor(): // after a start, before cancelSuperseded has reached it
+		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
 	case f.jobs.BlockEarly(j):
 	case r.Terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && r.Worker.Held.HasSuspect():
 		f.attempts.publish(f.attempts.decide(j, outcome.Event{Kind: outcome.SecondSuspect})) // not worth a write

@@ -25,7 +25,7 @@ func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wi
 		Body: req.Body, Delay: req.Delay, Headers: req.Headers.Owned(), MaxAttempts: req.MaxAttempts, ExpiresAfter: req.ExpiresAfter,
 		Priority: req.Priority, Group: string(req.Group), Unique: string(req.Unique), Replace: req.Replace,
 		KeepFinished: req.KeepFinished, HasKeepFinished: req.HasKeepFinished, RunAt: req.RunAt, HasRunAt: req.HasRunAt,
-		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction,
+		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction, DefaultKeepFinished: req.DefaultKeepFinished,
 	})
 	key, keyErr := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
 	if err := cmp.Or(jobErr, keyErr); err != nil {
@@ -221,6 +221,9 @@ func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key d
 	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.next(f.domain.Store, len(jobs))}}
 	for i := range jobs {
 		job := &jobs[i]
+		if job.options.Extras().KeepIsDefault && !f.domain.HasJobEndings() {
+			job = job.withKeepResolved(q.Policy())
+		}
 		if original := s.makeWay(f, batch, q, job); original != nil {
 			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
 			continue

@@ -121,18 +121,23 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		Kind: settlementEvents[x.Outcome], Reason: string(x.Reason), NoRoom: c.noRoom,
 		Delay: domain.Ms(int64(x.Delay)), HasDelay: x.HasDelay,
 	}
+	if e.Kind == outcome.Retried && x.Undecodable && f.domain.HasJobEndings() {
+		e.Kind, e.At = outcome.Undecodable, clock.Reached(f.Clock, f.Clock.Wall())
+	}
 	if e.Kind == outcome.Released {
 		f.attempts.endIn(&c.batch, j, e)
-	} else if next := f.attempts.decide(j, e); next.Cancel {
-		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-		c.removed = append(c.removed, remove(f, &c.batch, j, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
 	} else {
-		c.fail(f, next)
+		c.fail(f, f.attempts.decide(j, e))
 	}
 }
 
 // fail adds a fate. Its job looks reserved until that is durable.
 func (c *settlements) fail(f *family, x fate) {
+	if x.Cancel {
+		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+		c.removed = append(c.removed, remove(f, &c.batch, x.job, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
+		return
+	}
 	f.attempts.write(&c.batch, &x)
 	f.jobs.Move(x.job, backlog.Settling)
 	c.failed = append(c.failed, x)

@@ -120,7 +120,7 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		d.ReplyDispatchError(s, call, wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 		return
 	}
-	if t != nil && t.options.any() && !d.queues.CanControl() {
+	if t != nil && (t.options.any() && !d.queues.CanControl() || t.options.keepIsDefault && !d.queues.HasJobEndings()) {
 		d.ReplyDispatchError(s, call, wire.CodeScheduleBackendError, queue.TextOldFormat)
 		return
 	}

@@ -86,10 +86,10 @@ func (d *Domain) Describe(s peer.Session, call peer.Call, req wire.ScheduleDescr
 	if last, ours := strings.CutPrefix(string(req.After), route.Schedule.Scheme+"://"); ours {
 		from = last + "\x00"
 	}
-	d.list(s, call, func(f *family) domain.Message { return f.describe(from) })
+	d.list(s, call, func(f *family) domain.Message { return f.describe(from, s.Wants(wire.CapJobEndings)) })
 }
 
-func (f *family) describe(from string) *wire.ScheduleDescribeReply {
+func (f *family) describe(from string, withEndings bool) *wire.ScheduleDescribeReply {
 	reply := &wire.ScheduleDescribeReply{HasNext: true}
 	room, present, more := bounds.ReplyValueMax-len(domain.Encode(reply)), f.look(), false
 	var encoded []byte
@@ -101,7 +101,7 @@ func (f *family) describe(from string) *wire.ScheduleDescribeReply {
 		}
 		if t := def.target; t != nil {
 			info.Queue, info.HasQueue, info.Missed, info.HasMissed = t.queue.Text(), true, t.missed, true
-			room -= t.options.describe(&info)
+			room -= t.options.describe(&info, withEndings)
 		}
 		encoded = domain.Append(encoded[:0], &info)
 		room -= len(encoded)

@@ -58,3 +58,27 @@ func TestMistakesOfJobOptions(t *testing.T) {
 	equal(t, w.session().Call(wire.TypeScheduleDefine, uniquely("a", false), nil), wire.CodeScheduleBackendError)
 	equal(t, len(w.described()), 0)
 }
+
+func TestDefaultKeepReachesTheJobsAndNeedsFormat10(t *testing.T) {
+	w := newWorld(t, nil)
+	o := queued(eachMinute, "a", once)
+	o.DefaultKeepFinished, o.HasDefaultKeepFinished = 9000, true
+	w.Queue().Format = func() uint64 { return 9 }
+	equal(t, w.session().Call(wire.TypeScheduleDefine, o, nil), wire.CodeScheduleBackendError)
+	w.Queue().Format = nil
+	w.session().define(o)
+	w.PowerCut(0)
+	for wanted, want := range map[wire.Capabilities]uint64{wire.CapJobControl: 0, wire.CapJobControl | wire.CapJobEndings: 9000} {
+		s := w.session()
+		s.Wanted = wanted
+		var reply wire.ScheduleDescribeReply
+		equal(t, s.Call(wire.TypeScheduleDescribe, &wire.ScheduleDescribeRequest{}, &reply), 0)
+		equal(t, reply.Schedules[0].DefaultKeepFinished, want)
+	}
+	w.nextMinute()
+	id := w.jobs()[0].ID
+	equal(t, w.session().Call(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobQueue, MessageID: id}, nil), 0)
+	var reply wire.QueueGetReply
+	equal(t, w.session().Call(wire.TypeQueueGet, &wire.QueueGetRequest{Route: jobQueue, MessageID: id}, &reply), 0)
+	equal(t, reply.Record.State, wire.QueueJobStateCancelled)
+}

@@ -59,6 +59,24 @@ func writeControlLayouts(t *testing.T, s *storetest.Session) {
 		Priority: 4, HasPriority: true, ExpiresAfter: 5, HasExpiresAfter: true, KeepFinished: 6, HasKeepFinished: true,
 		Group: "group", HasGroup: true, Unique: "unique", HasUnique: true, Replace: true, HasReplace: true,
 	}, nil)
+	writeEndingLayouts(call)
+}
+
+// writeEndingLayouts stores an undecodable job and a schedule, each with default_keep_finished.
+func writeEndingLayouts(call func(wire.MessageType, domain.Message, storetest.Decoder)) {
+	const route = "queue://r/a/undecodable"
+	call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: route, DefaultKeepFinished: 12, HasDefaultKeepFinished: true}, nil)
+	var taken wire.QueueTakeReply
+	call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: route, Reservation: 800, Batch: 1, Settles: true}, &taken)
+	m := taken.Deliveries[0]
+	call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: route, Settlements: []wire.QueueSettlement{{
+		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt, Outcome: wire.QueueOutcomeRetry, HasDelay: true,
+		Undecodable: true, HasUndecodable: true,
+	}}}, nil)
+	call(wire.TypeScheduleDefine, &wire.ScheduleDefineRequest{
+		Route: "schedule://r/a/s/default", Cron: "0 0 1 6 *", Queue: route, HasQueue: true,
+		DefaultKeepFinished: 13, HasDefaultKeepFinished: true,
+	}, nil)
 }
 
 // writeRevocationLayouts stores a revocation without an end, and one with.

@@ -1245,6 +1245,12 @@ layouts["queue.entry_job_control"] = {
   {name = "expires_after_fraction", kind = "number", size = 4, unit = "ms", presence = "flag",
     doc = "Added to expires_after."},
 }
+layouts["queue.entry_job_endings"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "default_keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays if neither the job nor the queue's policy has keep_finished."},
+}
 layouts["queue.delivery_job_control"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -1268,6 +1274,8 @@ layouts["queue.settlement_job_endings"] = {
     doc = "The item, from 0."},
   {name = "unstarted", kind = "bool", presence = "flag",
     doc = "For release. No handler has started the job, so its delivery does not count for the queue's rate."},
+  {name = "undecodable", kind = "bool", presence = "flag",
+    doc = "For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after queue_undecodable_ms of such retries."},
 }
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
@@ -1308,6 +1316,8 @@ layouts["queue.enqueue.request"] = {
     doc = "Added to the delay."},
   {name = "expires_after_fraction", kind = "number", size = 4, unit = "ms", presence = "tail_flag",
     doc = "Added to expires_after."},
+  {name = "default_keep_finished", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the job's record stays if neither the job nor the queue's policy has keep_finished."},
 }
 layouts["queue.enqueue.reply"] = {
   {name = "message_id", kind = "number", size = 8,
@@ -1399,6 +1409,8 @@ layouts["queue.enqueue_batch.request"] = {
   {name = "key_lifetime", kind = "number", size = 8, unit = "s", presence = "tail_flag",
     doc = "How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key."},
   {name = "entries_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.entry_job_control"}, presence = "tail_flag",
+    doc = "The later fields of entries, for each item that has any, by rising index."},
+  {name = "entries_job_endings", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.entry_job_endings"}, presence = "tail_flag",
     doc = "The later fields of entries, for each item that has any, by rising index."},
 }
 layouts["queue.enqueue_batch.reply"] = {
@@ -2285,6 +2297,12 @@ layouts["schedule.info_job_control"] = {
   {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
     doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
 }
+layouts["schedule.info_job_endings"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "default_keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays if neither the job nor the queue's policy has keep_finished."},
+}
 layouts["schedule.create.request"] = {
   {name = "route", kind = "route",
     doc = "Identity of the definition."},
@@ -2382,6 +2400,8 @@ layouts["schedule.define.request"] = {
     doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
   {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
     doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
+  {name = "default_keep_finished", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the job's record stays if neither the job nor the queue's policy has keep_finished."},
 }
 layouts["schedule.define.reply"] = {
   {name = "next_at", kind = "number", size = 8,
@@ -2399,6 +2419,8 @@ layouts["schedule.describe.reply"] = {
   {name = "schedules", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info"},
     doc = "The definitions."},
   {name = "schedules_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info_job_control"}, presence = "tail_flag",
+    doc = "The later fields of schedules, for each item that has any, by rising index."},
+  {name = "schedules_job_endings", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info_job_endings"}, presence = "tail_flag",
     doc = "The later fields of schedules, for each item that has any, by rising index."},
 }
 layouts["schedule.notify"] = {
@@ -2472,6 +2494,12 @@ layouts["commit.part_job_control"] = {
     doc = "The reservation. Without it, the session tells whether the commit comes from the holder."},
   {name = "result", kind = "bytes", presence = "flag",
     doc = "It becomes part of the job's record."},
+}
+layouts["commit.part_job_endings"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "default_keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays if neither the job nor the queue's policy has keep_finished."},
 }
 layouts["commit.part.put"] = {
   {name = "route", kind = "string",
@@ -2595,6 +2623,8 @@ layouts["commit.apply.request"] = {
   {name = "parts_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_job_control"}, presence = "tail_flag",
     doc = "The later fields of parts, for each item that has any, by rising index."},
   {name = "parts_stream_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_stream_control"}, presence = "tail_flag",
+    doc = "The later fields of parts, for each item that has any, by rising index."},
+  {name = "parts_job_endings", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_job_endings"}, presence = "tail_flag",
     doc = "The later fields of parts, for each item that has any, by rising index."},
 }
 layouts["commit.apply.reply"] = {

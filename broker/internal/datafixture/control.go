@@ -51,6 +51,9 @@ func controlBatch() *wire.QueueEnqueueBatchRequest {
 			Priority: int32(i*30 - 100), HasPriority: true, KeepFinished: controlKeepMs, HasKeepFinished: true,
 		}
 	}
+	entries[1].MaxAttempts, entries[1].HasMaxAttempts = 1, true
+	blocked := &entries[3]
+	blocked.HasKeepFinished, blocked.DefaultKeepFinished, blocked.HasDefaultKeepFinished = false, controlKeepMs, true
 	last := &entries[controlJobs-1]
 	last.Delay, last.HasDelay, last.DelayFraction, last.HasDelayFraction = 86_400, true, 1, true
 	return &wire.QueueEnqueueBatchRequest{Route: controlQueue, Entries: entries, Key: controlKey, HasKey: true}
@@ -70,7 +73,11 @@ func writeControl(s site) []string {
 	c.call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: controlQueue, Settlements: []wire.QueueSettlement{{
 		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt, Result: result, HasResult: true,
 	}}}, nil)
-	c.settle(controlQueue, wire.QueueOutcomeReject, 0, "rejected")
+	m = c.take(controlQueue)
+	c.call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: controlQueue, Settlements: []wire.QueueSettlement{{
+		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt, Outcome: wire.QueueOutcomeRetry,
+		Reason: "undecodable", HasReason: true, Undecodable: true, HasUndecodable: true,
+	}}}, nil)
 	m = c.take(controlQueue)
 	c.call(wire.TypeQueueKeep, &wire.QueueKeepRequest{
 		Route: controlQueue, MessageID: m.MessageID, Token: m.Token, Reservation: 3600,
@@ -82,7 +89,7 @@ func writeControl(s site) []string {
 	}
 	for i, r := range [controlJobs]wire.QueueJobRecord{
 		{State: wire.QueueJobStateCompleted, Attempts: 1, LastError: "failed once", Result: result},
-		{State: wire.QueueJobStateDead, Attempts: 1, LastError: "rejected"},
+		{State: wire.QueueJobStateDead, Attempts: 1, LastError: "undecodable"},
 		{State: wire.QueueJobStateCancelled}, {State: wire.QueueJobStateBlocked},
 		{State: wire.QueueJobStateCancelled}, {State: wire.QueueJobStateDelayed},
 	} {

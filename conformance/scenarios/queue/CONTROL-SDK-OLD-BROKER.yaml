@@ -13,7 +13,7 @@ small_bodies: "it tests results and options, whatever the body"
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - {link: c1, hides: [job_control]}
-  - connect: c1
+  - {connect: c1, args: {events: true}}
   - {do: queue.send, on: c1, args: {route: $R, delay_ms: 1500}, err: {code: conn.unsupported, wire: false, text: {$re: job_control}}}
   - {do: queue.send, on: c1, args: {route: $R, delay_ms: 1000}, save: {a: message}}
   - {do: commit.apply, on: c1, args: {parts: [{kind: send, route: $R, delay_ms: 1000, expires_after_ms: 9000}]}, save: {b: results.0}}
@@ -29,7 +29,10 @@ steps:
       var: id
       steps:
         - {do: queue.set_result, args: {message: $id, bytes: "0a"}, err: {code: conn.unsupported, wire: false}}
-        - {do: queue.progress, args: {message: $id, text: half}, err: {code: conn.unsupported, wire: false}}
+  - {do: queue.progress, args: {message: $a, text: half}, err: {code: conn.unsupported, wire: false}}
+  # A report does not fail a handler.
+  - {do: queue.progress, args: {message: $b, text: half}}
+  - event: {of: c1, ev: client.event, where: {name: fitz.queue.request_failed}}
   - {do: commit.apply, on: c1, args: {message: $a}}
   - await: {link: c1, dir: up, message: commit.apply, where: {parts: [{$variant: complete, token: {$absent: true}, result: {$absent: true}}]}}
   - {do: queue.finish, of: k1, args: {message: $b}}

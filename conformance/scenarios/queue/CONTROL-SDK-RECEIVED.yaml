@@ -23,12 +23,13 @@ steps:
     args: {selector: $R, count: 3}
     ok: {items: [{message: $a, max_attempts: 3}, {message: $b, max_attempts: 0}, {message: $c, max_attempts: 7}]}
   - await: {link: c1, dir: down, message: queue.take, save: {token: deliveries.2.token}}
-  # The limit of progress counts bytes.
+  # The limit of progress counts bytes, and a longer text is cut between characters.
   - set: {longest: {$repeat: {text: x, times: {$sum: [$bound.queue_progress_bytes_max, -2]}}}}
   - {do: queue.progress, args: {message: $a, text: "${longest}é"}}
   - {do: queue.get, on: p, args: {route: $R, message_id: $a}, ok: {record: {state: running, progress: "${longest}é"}}}
+  - {do: queue.progress, args: {message: $a, text: "${longest}xé"}}
+  - {do: queue.get, on: p, args: {route: $R, message_id: $a}, ok: {record: {progress: "${longest}x"}}}
   - mark: local
-  - {do: queue.progress, args: {message: $a, text: "${longest}xé"}, err: config.invalid}
   - {do: queue.set_result, args: {message: $a, bytes: "6e6f"}}
   - {do: queue.set_result, args: {message: $a, bytes: "6f6b"}}
   - do: queue.set_result

@@ -15,7 +15,7 @@ vars: {R: "queue://$REALM/a/b"}
 steps:
   - {connect: c1, args: {events: true}}
   - {peer: p, negotiate: false}
-  - {do: queue.enqueue, on: p, args: {route: $R, body: a, max_attempts: 2}, save: {a: message_id}}
+  - {do: queue.enqueue, on: p, args: {route: $R, body: a, max_attempts: 3}, save: {a: message_id}}
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R, concurrency: 2, timeout_ms: 500, stuck: true}}
   - event: {of: k1, ev: queue.message, where: {message: $a}}
   - advance: {ms: 5550}
@@ -28,7 +28,14 @@ steps:
       times: 1
       steps:
         - await: {link: c1, dir: down, message: queue.settle, n: 2}
-        - {do: queue.peek, on: p, args: {route: $R}, ok: {messages: [{state: dead, last_error: {$contains: have not returned}}]}}
+        # Its last attempt is not used without a start.
+        - advance: {ms: 2050, only: broker}
+        - await: {link: c1, dir: down, message: queue.settle, n: 3}
+        - do: queue.peek
+          on: p
+          args: {route: $R}
+          ok: {messages: [{state: delayed, attempts: 2, last_error: {$contains: have not returned}}]}
+        - {do: queue.remove, on: p, args: {route: $R, message_id: $a}}
         - events: {of: k1, ev: queue.message, is: 1}
         - events: {of: c1, ev: client.event, where: {name: fitz.queue.stuck}, is: 0}
         # Another job takes the other slot.

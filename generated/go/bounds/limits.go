@@ -114,6 +114,7 @@ type Limits struct {
 	QueueLossWindowMs                  int64 // ms
 	QueueAttemptsMax                   int64 // failed attempts, 0 for no limit
 	QueueUnconfirmedMax                int64 // unconfirmed retries
+	QueueUndecodableMs                 int64 // ms
 	QueueLenientLosses                 int64 // 0 for off, 1 for on
 	QueueBackoffFirstMs                int64 // ms
 	QueueBackoffMaxMs                  int64 // ms
@@ -310,6 +311,7 @@ func Default() Limits {
 		QueueLossWindowMs:                  QueueLossWindowMs,
 		QueueAttemptsMax:                   QueueAttemptsMax,
 		QueueUnconfirmedMax:                QueueUnconfirmedMax,
+		QueueUndecodableMs:                 QueueUndecodableMs,
 		QueueLenientLosses:                 QueueLenientLosses,
 		QueueBackoffFirstMs:                QueueBackoffFirstMs,
 		QueueBackoffMaxMs:                  QueueBackoffMaxMs,
@@ -644,6 +646,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueAttemptsMax
 	case "queue_unconfirmed_max":
 		return &l.QueueUnconfirmedMax
+	case "queue_undecodable_ms":
+		return &l.QueueUndecodableMs
 	case "queue_lenient_losses":
 		return &l.QueueLenientLosses
 	case "queue_backoff_first_ms":

@@ -266,6 +266,9 @@ func (t *Table) scheduleDefine(s peer.Session, call peer.Call, value []byte) Out
 		if req.HasKeepFinished {
 			given = append(given, fmt.Sprint("KeepFinished=", req.KeepFinished))
 		}
+		if req.HasDefaultKeepFinished {
+			given = append(given, fmt.Sprint("DefaultKeepFinished=", req.DefaultKeepFinished))
+		}
 		peer.Audit(s, call, string(req.Route), "cron", string(req.Cron), "queue", string(req.Queue), "settings", strings.Join(given, " "))
 	}
 	t.Schedule.Define(s, call, target, req)

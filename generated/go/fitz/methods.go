@@ -110,6 +110,11 @@ type QueueEntry struct {
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	RunAt time.Time
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_endings.
+	DefaultKeepFinished time.Duration
 }
 
 func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
@@ -145,6 +150,9 @@ func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
 	}
 	if !v.RunAt.IsZero() {
 		w.RunAt, w.HasRunAt = encodeInstant(e, "run_at", v.RunAt), true
+	}
+	if v.DefaultKeepFinished != 0 {
+		w.DefaultKeepFinished, w.HasDefaultKeepFinished = encodeDuration[uint64](e, "default_keep_finished", v.DefaultKeepFinished, 1), true
 	}
 	return w
 }
@@ -826,6 +834,11 @@ type ScheduleInfo struct {
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
 	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	KeepFinished *time.Duration
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_endings.
+	DefaultKeepFinished time.Duration
 }
 
 func _decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
@@ -862,6 +875,9 @@ func _decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
 	}
 	if r.HasKeepFinished {
 		v.KeepFinished = decodePresent(sdk.Time(r.KeepFinished, 1))
+	}
+	if r.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = sdk.Time(r.DefaultKeepFinished, 1)
 	}
 	return v
 }
@@ -990,6 +1006,11 @@ type SendOptions struct {
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	RunAt time.Time
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_endings.
+	DefaultKeepFinished time.Duration
 	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
 	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
 	Attachment *Attachment
@@ -1054,6 +1075,9 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	}
 	if !o.RunAt.IsZero() {
 		request.RunAt, request.HasRunAt = encodeInstant(&e, "run_at", o.RunAt), true
+	}
+	if o.DefaultKeepFinished != 0 {
+		request.DefaultKeepFinished, request.HasDefaultKeepFinished = encodeDuration[uint64](&e, "default_keep_finished", o.DefaultKeepFinished, 1), true
 	}
 	var r wire.QueueEnqueueReply
 	if err := c.askWith(ctx, &e, &request, &r, o.Attachment); err != nil {
@@ -1120,6 +1144,11 @@ type QueueSubmitOptions struct {
 	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
 	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	RunAt time.Time
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_endings.
+	DefaultKeepFinished time.Duration
 	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
 	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
 	Attachment *Attachment
@@ -1184,6 +1213,9 @@ func (c *QueueClient) Submit(ctx context.Context, route string, body []byte, o *
 	}
 	if !o.RunAt.IsZero() {
 		request.RunAt, request.HasRunAt = encodeInstant(&e, "run_at", o.RunAt), true
+	}
+	if o.DefaultKeepFinished != 0 {
+		request.DefaultKeepFinished, request.HasDefaultKeepFinished = encodeDuration[uint64](&e, "default_keep_finished", o.DefaultKeepFinished, 1), true
 	}
 	var r wire.QueueEnqueueReply
 	if err := c.askWith(ctx, &e, &request, &r, o.Attachment); err != nil {
@@ -2103,6 +2135,11 @@ type DefineOptions struct {
 	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
 	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
 	KeepFinished *time.Duration
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+	// of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_endings.
+	DefaultKeepFinished time.Duration
 }
 
 // Define stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message
@@ -2161,6 +2198,9 @@ func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, 
 	}
 	if o.KeepFinished != nil {
 		request.KeepFinished, request.HasKeepFinished = encodeDuration[uint64](&e, "keep_finished", *o.KeepFinished, 1), true
+	}
+	if o.DefaultKeepFinished != 0 {
+		request.DefaultKeepFinished, request.HasDefaultKeepFinished = encodeDuration[uint64](&e, "default_keep_finished", o.DefaultKeepFinished, 1), true
 	}
 	var r wire.ScheduleDefineReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {

@@ -83,7 +83,7 @@ func (k *QueueConsumer) startNext(now time.Duration) *job {
 		}
 		if k.overdue > 0 && k.hogsSlots(j) {
 			k.reportFailure(j, errStillRunning)
-			k.settle(j.delivery, j.settlement(wire.QueueOutcomeRetry, errStillRunning.Error()))
+			k.settle(j.delivery, j.passedOver())
 			continue
 		}
 		j.ctx, j.cancel = context.WithCancelCause(context.Background())
@@ -227,6 +227,9 @@ func (k *QueueConsumer) finish(j *job, err error, reason string) {
 func (j *job) failure(err error, reason string) wire.QueueSettlement {
 	if j.failedToFetch(err) {
 		return j.unfetched(err)
+	}
+	if j.failedOfResult(err, reason) {
+		return j.settlement(wire.QueueOutcomeReject, reason)
 	}
 	return j.settlement(wire.QueueOutcomeRetry, reason)
 }

@@ -208,6 +208,7 @@ func (b batch) request(s *session) *wire.QueueSettleRequest {
 		m.Settlements[i] = o.settlement
 		m.Settlements[i].HasResult = o.settlement.HasResult && s.has(wire.CapJobControl)
 		m.Settlements[i].HasUnstarted = o.settlement.HasUnstarted && s.has(wire.CapJobEndings)
+		m.Settlements[i].HasUndecodable = o.settlement.HasUndecodable && s.has(wire.CapJobEndings)
 		if o.unconfirmed && s.has(wire.CapWorkers) {
 			m.Unconfirmed, m.HasUnconfirmed = append(m.Unconfirmed, o.settlement.Token), true
 		}
@@ -225,7 +226,7 @@ func (o *outcome) size() int {
 	if o.unconfirmed {
 		size += 1 + 4 + 8 // its token, and the flag and count of that list
 	}
-	if o.settlement.HasUnstarted {
+	if o.settlement.HasUnstarted || o.settlement.HasUndecodable {
 		const element, carrier = 4 + 8, 3 + 4 // its index, flags and mark; the trailing flags and the count
 		size += element + carrier
 	}

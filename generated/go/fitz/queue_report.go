@@ -4,8 +4,10 @@ package fitz
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -19,14 +21,17 @@ var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not com
 // with no other outcome. An empty body removes an earlier result.
 //
 // It fails with config.invalid above 16 KiB (queue_result_bytes_max), with handle.stale if the delivery already has an
-// outcome, and with conn.unsupported if the broker lacks the capability job_control.
+// outcome, and with conn.unsupported if the broker lacks the capability job_control. If a handler returns the first or the
+// last of these errors, its job becomes a dead letter, because a retry would repeat the work and fail again.
 func (m *QueueMessage) SetResult(body []byte) error {
 	d, op := m.delivery, &sdk.QueueSettleOperation
 	if d == nil {
 		return in(op.Name, m.Route, errNotDelivered)
 	}
 	if err := d.checkResult(body); err != nil {
-		return in(op.Name, d.route, err)
+		failed := in(op.Name, d.route, err)
+		d.resultErr.Store(&failed)
+		return failed
 	}
 	var result *[]byte
 	if len(body) > 0 {
@@ -34,6 +39,13 @@ func (m *QueueMessage) SetResult(body []byte) error {
 		result = &kept
 	}
 	return in(op.Name, d.route, d.unlessSettled(func() { d.result.Store(result) }))
+}
+
+// failedOfResult reports whether a handler's error, whose message is reason, comes from SetResult. The message finds an
+// error that was wrapped with %v.
+func (d *delivery) failedOfResult(err error, reason string) bool {
+	failed := d.resultErr.Load()
+	return failed != nil && (strings.Contains(reason, (*failed).Error()) || errors.Is(err, *failed))
 }
 
 // checkResult reports why a completion could not carry a result.
@@ -50,19 +62,21 @@ func (d *delivery) checkResult(body []byte) error {
 }
 
 // Progress reports how far the job has come, and returns when the broker has the text. QueueClient.Get returns the last
-// one while the reservation lasts. It does not extend the reservation.
+// one while the reservation lasts. It does not extend the reservation. The text is cut to 256 bytes
+// (queue_progress_bytes_max) at a character boundary.
 //
-// It fails with config.invalid above 256 bytes (queue_progress_bytes_max), with handle.stale if the delivery already
-// has an outcome, and with conn.unsupported if the broker lacks the capability job_control. The broker rejects it with
-// queue.message_not_found if the job was cancelled, and with queue.inflight_expired if the reservation has ended.
+// It fails with handle.stale if the delivery already has an outcome, and with conn.unsupported if the broker lacks the
+// capability job_control. The broker rejects it with queue.message_not_found if the job was cancelled, and with
+// queue.inflight_expired if the reservation has ended.
 //
-// In a handler it does not wait for a session, and a lost session or a transient error must not cost the job an attempt:
-// Progress then drops the text, emits the event fitz.queue.request_failed, and returns nil.
+// In a handler it does not wait for a session, and a lost session, a transient error or a missing capability must not
+// cost the job an attempt: Progress then drops the text, emits the event fitz.queue.request_failed, and returns nil.
 func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	d, op := m.delivery, &sdk.QueueProgressOperation
 	if d == nil {
 		return in(op.Name, m.Route, errNotDelivered)
 	}
+	text = fitText(text, bounds.QueueProgressBytesMax)
 	request := &wire.QueueProgressRequest{Route: d.route, MessageID: d.id, Token: d.token, Progress: text}
 	if err := d.unlessSettled(func() {}); err != nil {
 		return in(op.Name, d.route, err)
@@ -71,17 +85,17 @@ func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	if d.job != nil { // a stored reservation resumes in a later session
 		s = s.engine.latestSession()
 	}
-	if err := s.require(op.NeedsOf(request)); err != nil {
-		return in(op.Name, d.route, err)
+	err := in(op.Name, d.route, s.require(op.NeedsOf(request)))
+	if err == nil {
+		err = s.engine.askVia(ctx, s, op, d.route, request, &wire.QueueProgressReply{})
 	}
-	err := s.engine.askVia(ctx, s, op, d.route, request, &wire.QueueProgressReply{})
 	if d.job == nil || err == nil {
 		return err
 	}
 	if isUnsent(err) { // the reason is more useful than handle.stale
 		err = in(op.Name, d.route, s.endReason())
 	}
-	if isContext(err) || !passes(err) {
+	if isContext(err) || !passes(err) && CodeOf(err) != sdk.CodeConnUnsupported {
 		return err
 	}
 	k := d.job.consumer

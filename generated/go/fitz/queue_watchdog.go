@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // watchdog is the part of a consumer that notices hung handlers and a stalled process.
@@ -31,6 +32,17 @@ func (k *QueueConsumer) hogsSlots(j *job) bool {
 		}
 	}
 	return 2*runs >= k.options.Concurrency
+}
+
+// passedOver returns the outcome of a job that hogsSlots keeps from starting. It uses an attempt, as one more timeout
+// would, but never the last: that is left to a consumer that starts it.
+func (j *job) passedOver() wire.QueueSettlement {
+	if !j.last {
+		return j.settlement(wire.QueueOutcomeRetry, errStillRunning.Error())
+	}
+	snooze := j.settlement(wire.QueueOutcomeSnooze, "")
+	snooze.Delay, snooze.HasDelay = uint64(sdk.DefaultQueueTimeoutGrace.Milliseconds()), true
+	return snooze
 }
 
 // reviewStuck reports or stops a consumer whose slots are all overdue, and returns when to look again. The lock is held.

@@ -461,7 +461,7 @@ type Queue struct {
 	// expire.
 	LostTotal prometheus.Counter
 	// DeadLettersTotal is fitz_queue_dead_letters_total: messages that became dead letters, by cause attempts, rejected,
-	// expired, corrupt or unconfirmed; labels: cause.
+	// expired, corrupt, unconfirmed or undecodable; labels: cause.
 	DeadLettersTotal *prometheus.CounterVec
 	// Failing is fitz_queue_failing: queues whose last five attempts or more have all failed.
 	Failing prometheus.Gauge
@@ -528,7 +528,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		ExaminedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
 		SettledTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
 		LostTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
-		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}, []string{"cause"}),
+		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed or undecodable."}, []string{"cause"}),
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
 		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause paused, failover, cancelled_job, lost_session, no_worker, stranded, group, unique_key, concurrency, rate, priority or backlog."}, []string{"cause"}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),

@@ -46,6 +46,9 @@ var CommitApplyOperation = Operation{
 			if item.Kind == wire.CommitPartKindSend && item.Send.HasExpiresAfterFraction {
 				needs |= wire.CapJobControl
 			}
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasDefaultKeepFinished {
+				needs |= wire.CapJobEndings
+			}
 			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasToken {
 				needs |= wire.CapJobControl
 			}

@@ -39,38 +39,42 @@ func EntrySize(e *wire.QueueEntry) (size int) {
 	size++
 	size += 8
 	if e.HasPriority {
-		size += 25
+		size += 27
 		size += 4
 	}
 	if e.HasGroup {
-		size += 25
+		size += 27
 		size += len(e.Group)
 		size += 4
 	}
 	if e.HasUnique {
-		size += 25
+		size += 27
 		size += len(e.Unique)
 		size += 4
 	}
 	if e.HasReplace {
-		size += 25
+		size += 27
 		size += 1
 	}
 	if e.HasKeepFinished {
-		size += 25
+		size += 27
 		size += 8
 	}
 	if e.HasRunAt {
-		size += 25
+		size += 27
 		size += 8
 	}
 	if e.HasDelayFraction {
-		size += 25
+		size += 27
 		size += 4
 	}
 	if e.HasExpiresAfterFraction {
-		size += 25
+		size += 27
 		size += 4
+	}
+	if e.HasDefaultKeepFinished {
+		size += 27
+		size += 8
 	}
 	return size
 }
@@ -100,6 +104,9 @@ func EntryNeeds(e *wire.QueueEntry) (needs wire.Capabilities) {
 	}
 	if e.HasExpiresAfterFraction {
 		needs |= wire.CapJobControl
+	}
+	if e.HasDefaultKeepFinished {
+		needs |= wire.CapJobEndings
 	}
 	return needs
 }
@@ -137,6 +144,8 @@ func CloneEntry(e *wire.QueueEntry) wire.QueueEntry {
 		HasDelayFraction:        e.HasDelayFraction,
 		ExpiresAfterFraction:    e.ExpiresAfterFraction,
 		HasExpiresAfterFraction: e.HasExpiresAfterFraction,
+		DefaultKeepFinished:     e.DefaultKeepFinished,
+		HasDefaultKeepFinished:  e.HasDefaultKeepFinished,
 	}
 }
 
@@ -173,5 +182,7 @@ func SendPart(e *wire.QueueEntry) wire.CommitPartSend {
 		HasDelayFraction:        e.HasDelayFraction,
 		ExpiresAfterFraction:    e.ExpiresAfterFraction,
 		HasExpiresAfterFraction: e.HasExpiresAfterFraction,
+		DefaultKeepFinished:     e.DefaultKeepFinished,
+		HasDefaultKeepFinished:  e.HasDefaultKeepFinished,
 	}
 }

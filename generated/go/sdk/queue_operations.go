@@ -66,6 +66,9 @@ var QueueEnqueueOperation = Operation{
 		if m.(*wire.QueueEnqueueRequest).HasRunAt {
 			needs |= wire.CapJobControl
 		}
+		if m.(*wire.QueueEnqueueRequest).HasDefaultKeepFinished {
+			needs |= wire.CapJobEndings
+		}
 		return needs
 	},
 	Type: wire.TypeQueueEnqueue,
@@ -215,6 +218,9 @@ var QueueEnqueueBatchOperation = Operation{
 			if item.HasExpiresAfterFraction {
 				needs |= wire.CapJobControl
 			}
+			if item.HasDefaultKeepFinished {
+				needs |= wire.CapJobEndings
+			}
 		}
 		return needs
 	},
@@ -282,6 +288,9 @@ var QueueSettleOperation = Operation{
 				needs |= wire.CapJobControl
 			}
 			if item.HasUnstarted {
+				needs |= wire.CapJobEndings
+			}
+			if item.HasUndecodable {
 				needs |= wire.CapJobEndings
 			}
 		}

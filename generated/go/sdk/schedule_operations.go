@@ -163,6 +163,9 @@ var ScheduleDefineOperation = Operation{
 		if m.(*wire.ScheduleDefineRequest).HasKeepFinished {
 			needs |= wire.CapJobControl
 		}
+		if m.(*wire.ScheduleDefineRequest).HasDefaultKeepFinished {
+			needs |= wire.CapJobEndings
+		}
 		return needs
 	},
 	Type: wire.TypeScheduleDefine,

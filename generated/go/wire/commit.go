@@ -538,6 +538,81 @@ func (v *CommitPartJobControlView) read(r *codec.Reader) {
 	}
 }
 
+// CommitPartJobEndings is a part of other values. The fields of one part that need job_endings.
+type CommitPartJobEndings struct {
+	// The item, from 0.
+	Index uint32
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// Sizes of a CommitPartJobEndings on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitPartJobEndingsMinSize = 5
+	CommitPartJobEndingsMaxSize = 13
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitPartJobEndings) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitPartJobEndings)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitPartJobEndings) DecodeValue(value []byte) error {
+	var v CommitPartJobEndingsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitPartJobEndings) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasDefaultKeepFinished)
+	if m.HasDefaultKeepFinished {
+		w.U64(m.DefaultKeepFinished)
+		w.Range(&fieldCommitPartJobEndings_DefaultKeepFinished, m.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
+}
+
+// CommitPartJobEndingsView is a CommitPartJobEndings whose text, bytes and lists alias the value that it was read from.
+type CommitPartJobEndingsView struct {
+	Index                  uint32
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitPartJobEndingsView) DecodeValue(value []byte) error {
+	*v = CommitPartJobEndingsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitPartJobEndings)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitPartJobEndingsView) Owned() CommitPartJobEndings {
+	return CommitPartJobEndings{
+		Index:                  v.Index,
+		DefaultKeepFinished:    v.DefaultKeepFinished,
+		HasDefaultKeepFinished: v.HasDefaultKeepFinished,
+	}
+}
+
+func (v *CommitPartJobEndingsView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldCommitPartJobEndings_Index)
+	if v.HasDefaultKeepFinished = r.Bool(&fieldCommitPartJobEndings_DefaultKeepFinished); v.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = r.U64(&fieldCommitPartJobEndings_DefaultKeepFinished)
+		r.Range(&fieldCommitPartJobEndings_DefaultKeepFinished, v.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
+}
+
 // CommitPartPut is a part of other values. Set the value of a key. The result is its version.
 type CommitPartPut struct {
 	// The keyspace; at most route_bytes_max bytes.
@@ -1023,6 +1098,10 @@ type CommitPartSend struct {
 	// carrier of a list.
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished and only in the carrier of a list.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // Sizes of a CommitPartSend on the wire, in bytes. The largest is derived from the bounds.
@@ -1099,6 +1178,8 @@ type CommitPartSendView struct {
 	HasDelayFraction        bool
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	DefaultKeepFinished     uint64
+	HasDefaultKeepFinished  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1139,6 +1220,8 @@ func (v *CommitPartSendView) Owned() CommitPartSend {
 		HasDelayFraction:        v.HasDelayFraction,
 		ExpiresAfterFraction:    v.ExpiresAfterFraction,
 		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
+		DefaultKeepFinished:     v.DefaultKeepFinished,
+		HasDefaultKeepFinished:  v.HasDefaultKeepFinished,
 	}
 }
 
@@ -1793,35 +1876,42 @@ func (m *CommitApplyRequest) DecodeValue(value []byte) error {
 func (m *CommitApplyRequest) write(w *codec.Writer) {
 	carrierPartsJobControl := countCommitPartJobControl(m.Parts)
 	carrierPartsStreamControl := countCommitPartStreamControl(m.Parts)
+	carrierPartsJobEndings := countCommitPartJobEndings(m.Parts)
 	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
-	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
+	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
+	if m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
+	if carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 {
 		w.Bool(carrierPartsJobControl != 0)
 	}
 	if carrierPartsJobControl != 0 {
 		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobControl)
 	}
-	if carrierPartsStreamControl != 0 {
+	if carrierPartsStreamControl != 0 || carrierPartsJobEndings != 0 {
 		w.Bool(carrierPartsStreamControl != 0)
 	}
 	if carrierPartsStreamControl != 0 {
 		writeCommitPartStreamControlList(w, &fieldCommitApplyRequest_PartsStreamControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsStreamControl)
+	}
+	if carrierPartsJobEndings != 0 {
+		w.Bool(carrierPartsJobEndings != 0)
+	}
+	if carrierPartsJobEndings != 0 {
+		writeCommitPartJobEndingsList(w, &fieldCommitApplyRequest_PartsJobEndings, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobEndings)
 	}
 }
 
@@ -1891,6 +1981,13 @@ func (v *CommitApplyRequestView) read(r *codec.Reader) {
 		carrier.read(r, &fieldCommitApplyRequest_PartsStreamControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
 		v.Parts.laterStreamControl = carrier.list
 		r.Carrier(&fieldCommitApplyRequest_PartsStreamControl, start, v.Parts.fitsStreamControl())
+	}
+	if r.More() && r.Bool(&fieldCommitApplyRequest_PartsJobEndings) {
+		start := r.Offset()
+		var carrier CommitPartJobEndingsList
+		carrier.read(r, &fieldCommitApplyRequest_PartsJobEndings, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
+		v.Parts.laterJobEndings = carrier.list
+		r.Carrier(&fieldCommitApplyRequest_PartsJobEndings, start, v.Parts.fitsJobEndings())
 	}
 }
 
@@ -2286,11 +2383,57 @@ func (l *CommitPartJobControlList) read(r *codec.Reader, f *codec.Field, shape c
 	l.list = walk.End(r)
 }
 
+// CommitPartJobEndingsList is a list inside a received value. It was checked when it was read.
+type CommitPartJobEndingsList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l CommitPartJobEndingsList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l CommitPartJobEndingsList) All() iter.Seq[CommitPartJobEndingsView] {
+	return func(yield func(CommitPartJobEndingsView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item CommitPartJobEndingsView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l CommitPartJobEndingsList) Owned() []CommitPartJobEndings {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]CommitPartJobEndings, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *CommitPartJobEndingsList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, CommitPartJobEndingsMinSize, shape)
+	for walk.Next(r) {
+		var item CommitPartJobEndingsView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
 // CommitPartList is a list inside a received value. It was checked when it was read.
 type CommitPartList struct {
 	list               codec.List
 	laterJobControl    codec.List
 	laterStreamControl codec.List
+	laterJobEndings    codec.List
 }
 
 // Len returns the number of elements.
@@ -2304,6 +2447,7 @@ func (l CommitPartList) All() iter.Seq[CommitPartView] {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
 		laterStreamControl := l.laterStreamControl.Elements()
+		laterJobEndings := l.laterJobEndings.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item CommitPartView
 			item.read(&r)
@@ -2312,6 +2456,9 @@ func (l CommitPartList) All() iter.Seq[CommitPartView] {
 			}
 			if laterStreamControl.AtIndex(index) {
 				item.mergeStreamControl(&laterStreamControl)
+			}
+			if laterJobEndings.AtIndex(index) {
+				item.mergeJobEndings(&laterJobEndings)
 			}
 			if !yield(item) {
 				return
@@ -2489,6 +2636,68 @@ func (l *CommitPartList) fitsStreamControl() bool {
 		}
 	}
 	return !laterStreamControl.More()
+}
+
+// countCommitPartJobEndings returns the number of items that have any of the carrier's fields.
+func countCommitPartJobEndings(items []CommitPart) (count int) {
+	for i := range items {
+		var carried bool
+		switch items[i].Kind {
+		case CommitPartKindSend:
+			from := &items[i].Send
+			carried = from.HasDefaultKeepFinished
+		}
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeCommitPartJobEndingsList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := CommitPartJobEndings{Index: uint32(i)}
+		switch items[i].Kind {
+		case CommitPartKindSend:
+			from := &items[i].Send
+			element.DefaultKeepFinished, element.HasDefaultKeepFinished = from.DefaultKeepFinished, from.HasDefaultKeepFinished
+		}
+		if element.HasDefaultKeepFinished {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobEndings reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *CommitPartView) mergeJobEndings(r *codec.Reader) bool {
+	var item CommitPartJobEndingsView
+	item.read(r)
+	switch v.Kind {
+	case CommitPartKindSend:
+		v.Send.DefaultKeepFinished, v.Send.HasDefaultKeepFinished = item.DefaultKeepFinished, item.HasDefaultKeepFinished
+		return true
+	}
+	return !(item.HasDefaultKeepFinished)
+}
+
+// fitsJobEndings reports whether every element of the carrier finds an item that has its fields.
+func (l *CommitPartList) fitsJobEndings() bool {
+	r, walk := l.list.Walk()
+	laterJobEndings := l.laterJobEndings.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item CommitPartView
+		item.read(&r)
+		if laterJobEndings.AtIndex(index) && !item.mergeJobEndings(&laterJobEndings) {
+			return false
+		}
+	}
+	return !laterJobEndings.More()
 }
 
 func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart) {

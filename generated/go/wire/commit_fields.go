@@ -51,6 +51,13 @@ var (
 	fieldCommitPartJobControl_Result               = codec.Field{Name: "commit.part_job_control.result", Bound: "queue_result_bytes_max"}
 )
 
+// Fields of CommitPartJobEndings as errors name them.
+var (
+	valueCommitPartJobEndings                     = codec.Field{Name: "commit.part_job_endings"}
+	fieldCommitPartJobEndings_Index               = codec.Field{Name: "commit.part_job_endings.index"}
+	fieldCommitPartJobEndings_DefaultKeepFinished = codec.Field{Name: "commit.part_job_endings.default_keep_finished", Bound: "queue_keep_ms_max"}
+)
+
 // Fields of CommitPartPut as errors name them.
 var (
 	valueCommitPartPut           = codec.Field{Name: "commit.part.put"}
@@ -160,6 +167,7 @@ var (
 	fieldCommitApplyRequest_Upload             = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequest_PartsJobControl    = codec.Field{Name: "commit.apply.parts_job_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 	fieldCommitApplyRequest_PartsStreamControl = codec.Field{Name: "commit.apply.parts_stream_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_PartsJobEndings    = codec.Field{Name: "commit.apply.parts_job_endings", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"

@@ -216,6 +216,31 @@ var layoutCommitPartJobControl = codec.Layout{
 	},
 }
 
+var layoutCommitPartJobEndings = codec.Layout{
+	Name:  "commit.part_job_endings",
+	Doc:   "The fields of one part that need job_endings.",
+	Value: &valueCommitPartJobEndings,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldCommitPartJobEndings_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "default_keep_finished",
+			Field:    &fieldCommitPartJobEndings_DefaultKeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays if neither the job nor the queue's policy has keep_finished.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutCommitPartPut = codec.Layout{
 	Name:  "commit.part.put",
 	Doc:   "Set the value of a key. The result is its version.",
@@ -586,7 +611,7 @@ var layoutCommitApplyRequest = codec.Layout{
 			Type:  codec.TypeList,
 			Doc:   "The parts, at least one.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend, Later: []string{"headers"}}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}, {Number: uint64(CommitPartKindIncrement), Layout: &layoutCommitPartIncrement}}},
+			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend, Later: []string{"headers"}}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction", "default_keep_finished"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}, {Number: uint64(CommitPartKindIncrement), Layout: &layoutCommitPartIncrement}}},
 		},
 		{
 			Name:     "fence",
@@ -637,6 +662,17 @@ var layoutCommitApplyRequest = codec.Layout{
 			Doc:      "The later fields of parts, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
 			Elem:     &codec.LayoutField{Name: "parts_stream_control", Field: &fieldCommitApplyRequest_PartsStreamControl, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartStreamControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  0,
+		},
+		{
+			Name:     "parts_job_endings",
+			Field:    &fieldCommitApplyRequest_PartsJobEndings,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of parts, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "parts_job_endings", Field: &fieldCommitApplyRequest_PartsJobEndings, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartJobEndings},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  0,

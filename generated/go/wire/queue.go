@@ -508,6 +508,10 @@ type QueueEntry struct {
 	// carrier of a list.
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished and only in the carrier of a list.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // Sizes of a QueueEntry on the wire, in bytes. The largest is derived from the bounds.
@@ -595,6 +599,8 @@ type QueueEntryView struct {
 	HasDelayFraction        bool
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	DefaultKeepFinished     uint64
+	HasDefaultKeepFinished  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -639,6 +645,8 @@ func (v *QueueEntryView) Owned() QueueEntry {
 		HasDelayFraction:        v.HasDelayFraction,
 		ExpiresAfterFraction:    v.ExpiresAfterFraction,
 		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
+		DefaultKeepFinished:     v.DefaultKeepFinished,
+		HasDefaultKeepFinished:  v.HasDefaultKeepFinished,
 	}
 }
 
@@ -838,6 +846,10 @@ type QueueSettlement struct {
 	// with HasUnstarted and only in the carrier of a list.
 	Unstarted    bool
 	HasUnstarted bool
+	// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+	// queue_undecodable_ms of such retries; on the wire only with HasUndecodable and only in the carrier of a list.
+	Undecodable    bool
+	HasUndecodable bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -882,18 +894,20 @@ func (m *QueueSettlement) write(w *codec.Writer) {
 
 // QueueSettlementView is a QueueSettlement whose text, bytes and lists alias the value that it was read from.
 type QueueSettlementView struct {
-	MessageID    uint64
-	Token        uint64
-	SentAt       uint64
-	Outcome      QueueOutcome
-	Delay        uint64
-	HasDelay     bool
-	Reason       []byte
-	HasReason    bool
-	Result       []byte
-	HasResult    bool
-	Unstarted    bool
-	HasUnstarted bool
+	MessageID      uint64
+	Token          uint64
+	SentAt         uint64
+	Outcome        QueueOutcome
+	Delay          uint64
+	HasDelay       bool
+	Reason         []byte
+	HasReason      bool
+	Result         []byte
+	HasResult      bool
+	Unstarted      bool
+	HasUnstarted   bool
+	Undecodable    bool
+	HasUndecodable bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -908,18 +922,20 @@ func (v *QueueSettlementView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSettlementView) Owned() QueueSettlement {
 	return QueueSettlement{
-		MessageID:    v.MessageID,
-		Token:        v.Token,
-		SentAt:       v.SentAt,
-		Outcome:      v.Outcome,
-		Delay:        v.Delay,
-		HasDelay:     v.HasDelay,
-		Reason:       string(v.Reason),
-		HasReason:    v.HasReason,
-		Result:       append([]byte(nil), v.Result...),
-		HasResult:    v.HasResult,
-		Unstarted:    v.Unstarted,
-		HasUnstarted: v.HasUnstarted,
+		MessageID:      v.MessageID,
+		Token:          v.Token,
+		SentAt:         v.SentAt,
+		Outcome:        v.Outcome,
+		Delay:          v.Delay,
+		HasDelay:       v.HasDelay,
+		Reason:         string(v.Reason),
+		HasReason:      v.HasReason,
+		Result:         append([]byte(nil), v.Result...),
+		HasResult:      v.HasResult,
+		Unstarted:      v.Unstarted,
+		HasUnstarted:   v.HasUnstarted,
+		Undecodable:    v.Undecodable,
+		HasUndecodable: v.HasUndecodable,
 	}
 }
 
@@ -1838,6 +1854,81 @@ func (v *QueueEntryJobControlView) read(r *codec.Reader) {
 	}
 }
 
+// QueueEntryJobEndings is a part of other values. The fields of one entry that need job_endings.
+type QueueEntryJobEndings struct {
+	// The item, from 0.
+	Index uint32
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// Sizes of a QueueEntryJobEndings on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueEntryJobEndingsMinSize = 5
+	QueueEntryJobEndingsMaxSize = 13
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueEntryJobEndings) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueEntryJobEndings)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueEntryJobEndings) DecodeValue(value []byte) error {
+	var v QueueEntryJobEndingsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueEntryJobEndings) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasDefaultKeepFinished)
+	if m.HasDefaultKeepFinished {
+		w.U64(m.DefaultKeepFinished)
+		w.Range(&fieldQueueEntryJobEndings_DefaultKeepFinished, m.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
+}
+
+// QueueEntryJobEndingsView is a QueueEntryJobEndings whose text, bytes and lists alias the value that it was read from.
+type QueueEntryJobEndingsView struct {
+	Index                  uint32
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueEntryJobEndingsView) DecodeValue(value []byte) error {
+	*v = QueueEntryJobEndingsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueEntryJobEndings)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueEntryJobEndingsView) Owned() QueueEntryJobEndings {
+	return QueueEntryJobEndings{
+		Index:                  v.Index,
+		DefaultKeepFinished:    v.DefaultKeepFinished,
+		HasDefaultKeepFinished: v.HasDefaultKeepFinished,
+	}
+}
+
+func (v *QueueEntryJobEndingsView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueEntryJobEndings_Index)
+	if v.HasDefaultKeepFinished = r.Bool(&fieldQueueEntryJobEndings_DefaultKeepFinished); v.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = r.U64(&fieldQueueEntryJobEndings_DefaultKeepFinished)
+		r.Range(&fieldQueueEntryJobEndings_DefaultKeepFinished, v.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
+}
+
 // QueueDeliveryJobControl is a part of other values. The fields of one delivery that need job_control.
 type QueueDeliveryJobControl struct {
 	// The item, from 0.
@@ -2070,12 +2161,16 @@ type QueueSettlementJobEndings struct {
 	// with HasUnstarted.
 	Unstarted    bool
 	HasUnstarted bool
+	// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+	// queue_undecodable_ms of such retries; on the wire only with HasUndecodable.
+	Undecodable    bool
+	HasUndecodable bool
 }
 
 // Sizes of a QueueSettlementJobEndings on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueueSettlementJobEndingsMinSize = 5
-	QueueSettlementJobEndingsMaxSize = 6
+	QueueSettlementJobEndingsMinSize = 6
+	QueueSettlementJobEndingsMaxSize = 8
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -2101,14 +2196,20 @@ func (m *QueueSettlementJobEndings) write(w *codec.Writer) {
 	if m.HasUnstarted {
 		w.Bool(m.Unstarted)
 	}
+	w.Bool(m.HasUndecodable)
+	if m.HasUndecodable {
+		w.Bool(m.Undecodable)
+	}
 }
 
 // QueueSettlementJobEndingsView is a QueueSettlementJobEndings whose text, bytes and lists alias the value that it was
 // read from.
 type QueueSettlementJobEndingsView struct {
-	Index        uint32
-	Unstarted    bool
-	HasUnstarted bool
+	Index          uint32
+	Unstarted      bool
+	HasUnstarted   bool
+	Undecodable    bool
+	HasUndecodable bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2123,9 +2224,11 @@ func (v *QueueSettlementJobEndingsView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSettlementJobEndingsView) Owned() QueueSettlementJobEndings {
 	return QueueSettlementJobEndings{
-		Index:        v.Index,
-		Unstarted:    v.Unstarted,
-		HasUnstarted: v.HasUnstarted,
+		Index:          v.Index,
+		Unstarted:      v.Unstarted,
+		HasUnstarted:   v.HasUnstarted,
+		Undecodable:    v.Undecodable,
+		HasUndecodable: v.HasUndecodable,
 	}
 }
 
@@ -2133,6 +2236,9 @@ func (v *QueueSettlementJobEndingsView) read(r *codec.Reader) {
 	v.Index = r.U32(&fieldQueueSettlementJobEndings_Index)
 	if v.HasUnstarted = r.Bool(&fieldQueueSettlementJobEndings_Unstarted); v.HasUnstarted {
 		v.Unstarted = r.Bool(&fieldQueueSettlementJobEndings_Unstarted)
+	}
+	if v.HasUndecodable = r.Bool(&fieldQueueSettlementJobEndings_Undecodable); v.HasUndecodable {
+		v.Undecodable = r.Bool(&fieldQueueSettlementJobEndings_Undecodable)
 	}
 }
 
@@ -2209,6 +2315,10 @@ type QueueEnqueueRequest struct {
 	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction.
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // Sizes of a QueueEnqueueRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2249,115 +2359,122 @@ func (m *QueueEnqueueRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldQueueEnqueueRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldQueueEnqueueRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
-	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasDelay)
 	}
 	if m.HasDelay {
 		w.U64(m.Delay)
 		w.Range(&fieldQueueEnqueueRequest_Delay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasHeaders)
 	}
 	if m.HasHeaders {
 		writeQueueHeaderList(w, &fieldQueueEnqueueRequest_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
-	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasMaxAttempts)
 	}
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
 		w.Range(&fieldQueueEnqueueRequest_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
-	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasExpiresAfter)
 	}
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
 		w.Range(&fieldQueueEnqueueRequest_ExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasKey)
 	}
 	if m.HasKey {
 		w.String(&fieldQueueEnqueueRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
-	if m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasSequence)
 	}
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
-	if m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasBuffered)
 	}
 	if m.HasBuffered {
 		w.Bool(m.Buffered)
 	}
-	if m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueEnqueueRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
 		w.Range(&fieldQueueEnqueueRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
-	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasPriority)
 	}
 	if m.HasPriority {
 		w.I32(m.Priority)
 		w.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
-	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasGroup)
 	}
 	if m.HasGroup {
 		w.String(&fieldQueueEnqueueRequest_Group, m.Group, bounds.QueueGroupBytesMax)
 	}
-	if m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasUnique)
 	}
 	if m.HasUnique {
 		w.String(&fieldQueueEnqueueRequest_Unique, m.Unique, bounds.QueueUniqueBytesMax)
 	}
-	if m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasReplace)
 	}
 	if m.HasReplace {
 		w.Bool(m.Replace)
 	}
-	if m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasKeepFinished)
 	}
 	if m.HasKeepFinished {
 		w.U64(m.KeepFinished)
 		w.Range(&fieldQueueEnqueueRequest_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
 	}
-	if m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasRunAt)
 	}
 	if m.HasRunAt {
 		w.U64(m.RunAt)
 	}
-	if m.HasDelayFraction || m.HasExpiresAfterFraction {
+	if m.HasDelayFraction || m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasDelayFraction)
 	}
 	if m.HasDelayFraction {
 		w.U32(m.DelayFraction)
 		w.Range(&fieldQueueEnqueueRequest_DelayFraction, uint64(m.DelayFraction), 1, 999)
 	}
-	if m.HasExpiresAfterFraction {
+	if m.HasExpiresAfterFraction || m.HasDefaultKeepFinished {
 		w.Bool(m.HasExpiresAfterFraction)
 	}
 	if m.HasExpiresAfterFraction {
 		w.U32(m.ExpiresAfterFraction)
 		w.Range(&fieldQueueEnqueueRequest_ExpiresAfterFraction, uint64(m.ExpiresAfterFraction), 1, 999)
+	}
+	if m.HasDefaultKeepFinished {
+		w.Bool(m.HasDefaultKeepFinished)
+	}
+	if m.HasDefaultKeepFinished {
+		w.U64(m.DefaultKeepFinished)
+		w.Range(&fieldQueueEnqueueRequest_DefaultKeepFinished, m.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
 	}
 }
 
@@ -2399,6 +2516,8 @@ type QueueEnqueueRequestView struct {
 	HasDelayFraction        bool
 	ExpiresAfterFraction    uint32
 	HasExpiresAfterFraction bool
+	DefaultKeepFinished     uint64
+	HasDefaultKeepFinished  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2454,6 +2573,8 @@ func (v *QueueEnqueueRequestView) Owned() QueueEnqueueRequest {
 		HasDelayFraction:        v.HasDelayFraction,
 		ExpiresAfterFraction:    v.ExpiresAfterFraction,
 		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
+		DefaultKeepFinished:     v.DefaultKeepFinished,
+		HasDefaultKeepFinished:  v.HasDefaultKeepFinished,
 	}
 }
 
@@ -2569,6 +2690,13 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	if v.HasExpiresAfterFraction {
 		v.ExpiresAfterFraction = r.U32(&fieldQueueEnqueueRequest_ExpiresAfterFraction)
 		r.Range(&fieldQueueEnqueueRequest_ExpiresAfterFraction, uint64(v.ExpiresAfterFraction), 1, 999)
+	}
+	if r.More() {
+		v.HasDefaultKeepFinished = r.Bool(&fieldQueueEnqueueRequest_DefaultKeepFinished)
+	}
+	if v.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = r.U64(&fieldQueueEnqueueRequest_DefaultKeepFinished)
+		r.Range(&fieldQueueEnqueueRequest_DefaultKeepFinished, v.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
 	}
 }
 
@@ -3621,6 +3749,7 @@ func (m *QueueEnqueueBatchRequest) DecodeValueWithin(value []byte, limits *bound
 
 func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	carrierEntriesJobControl := countQueueEntryJobControl(m.Entries)
+	carrierEntriesJobEndings := countQueueEntryJobEndings(m.Entries)
 	w.Route(&fieldQueueEnqueueBatchRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequest_Entries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
 	w.Bool(m.HasKey)
@@ -3631,36 +3760,42 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
-	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
+	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 || carrierEntriesJobEndings != 0 {
 		w.Bool(m.HasBuffered)
 	}
 	if m.HasBuffered {
 		w.Bool(m.Buffered)
 	}
-	if m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
+	if m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 || carrierEntriesJobEndings != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueEnqueueBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
+	if m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 || carrierEntriesJobEndings != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if m.HasKeyLifetime || carrierEntriesJobControl != 0 {
+	if m.HasKeyLifetime || carrierEntriesJobControl != 0 || carrierEntriesJobEndings != 0 {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
 		w.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
-	if carrierEntriesJobControl != 0 {
+	if carrierEntriesJobControl != 0 || carrierEntriesJobEndings != 0 {
 		w.Bool(carrierEntriesJobControl != 0)
 	}
 	if carrierEntriesJobControl != 0 {
 		writeQueueEntryJobControlList(w, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, carrierEntriesJobControl)
+	}
+	if carrierEntriesJobEndings != 0 {
+		w.Bool(carrierEntriesJobEndings != 0)
+	}
+	if carrierEntriesJobEndings != 0 {
+		writeQueueEntryJobEndingsList(w, &fieldQueueEnqueueBatchRequest_EntriesJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, carrierEntriesJobEndings)
 	}
 }
 
@@ -3757,6 +3892,13 @@ func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limi
 		carrier.read(r, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
 		v.Entries.laterJobControl = carrier.list
 		r.Carrier(&fieldQueueEnqueueBatchRequest_EntriesJobControl, start, v.Entries.fitsJobControl())
+	}
+	if r.More() && r.Bool(&fieldQueueEnqueueBatchRequest_EntriesJobEndings) {
+		start := r.Offset()
+		var carrier QueueEntryJobEndingsList
+		carrier.read(r, &fieldQueueEnqueueBatchRequest_EntriesJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Entries.laterJobEndings = carrier.list
+		r.Carrier(&fieldQueueEnqueueBatchRequest_EntriesJobEndings, start, v.Entries.fitsJobEndings())
 	}
 }
 
@@ -6570,6 +6712,7 @@ func writeQueueHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape
 type QueueEntryList struct {
 	list            codec.List
 	laterJobControl codec.List
+	laterJobEndings codec.List
 }
 
 // Len returns the number of elements.
@@ -6582,11 +6725,15 @@ func (l QueueEntryList) All() iter.Seq[QueueEntryView] {
 	return func(yield func(QueueEntryView) bool) {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
+		laterJobEndings := l.laterJobEndings.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueEntryView
 			item.read(&r, &defaultLimits)
 			if laterJobControl.AtIndex(index) {
 				item.mergeJobControl(&laterJobControl)
+			}
+			if laterJobEndings.AtIndex(index) {
+				item.mergeJobEndings(&laterJobEndings)
 			}
 			if !yield(item) {
 				return
@@ -6680,6 +6827,58 @@ func (l *QueueEntryList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+// countQueueEntryJobEndings returns the number of items that have any of the carrier's fields.
+func countQueueEntryJobEndings(items []QueueEntry) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasDefaultKeepFinished
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueEntryJobEndingsList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueEntryJobEndings{Index: uint32(i)}
+		from := &items[i]
+		element.DefaultKeepFinished, element.HasDefaultKeepFinished = from.DefaultKeepFinished, from.HasDefaultKeepFinished
+		if element.HasDefaultKeepFinished {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobEndings reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueEntryView) mergeJobEndings(r *codec.Reader) bool {
+	var item QueueEntryJobEndingsView
+	item.read(r)
+	v.DefaultKeepFinished, v.HasDefaultKeepFinished = item.DefaultKeepFinished, item.HasDefaultKeepFinished
+	return true
+}
+
+// fitsJobEndings reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueEntryList) fitsJobEndings() bool {
+	r, walk := l.list.Walk()
+	laterJobEndings := l.laterJobEndings.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueEntryView
+		item.read(&r, &defaultLimits)
+		if laterJobEndings.AtIndex(index) && !item.mergeJobEndings(&laterJobEndings) {
+			return false
+		}
+	}
+	return !laterJobEndings.More()
 }
 
 func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, limits *bounds.Limits) {
@@ -6977,7 +7176,7 @@ func countQueueSettlementJobEndings(items []QueueSettlement) (count int) {
 	for i := range items {
 		var carried bool
 		from := &items[i]
-		carried = from.HasUnstarted
+		carried = from.HasUnstarted || from.HasUndecodable
 		if carried {
 			count++
 		}
@@ -6994,7 +7193,8 @@ func writeQueueSettlementJobEndingsList(w *codec.Writer, f *codec.Field, shape c
 		element := QueueSettlementJobEndings{Index: uint32(i)}
 		from := &items[i]
 		element.Unstarted, element.HasUnstarted = from.Unstarted, from.HasUnstarted
-		if element.HasUnstarted {
+		element.Undecodable, element.HasUndecodable = from.Undecodable, from.HasUndecodable
+		if element.HasUnstarted || element.HasUndecodable {
 			w.ListItem(shape)
 			element.write(w)
 		}
@@ -7007,6 +7207,7 @@ func (v *QueueSettlementView) mergeJobEndings(r *codec.Reader) bool {
 	var item QueueSettlementJobEndingsView
 	item.read(r)
 	v.Unstarted, v.HasUnstarted = item.Unstarted, item.HasUnstarted
+	v.Undecodable, v.HasUndecodable = item.Undecodable, item.HasUndecodable
 	return true
 }
 
@@ -7247,6 +7448,51 @@ func (l *QueueEntryJobControlList) read(r *codec.Reader, f *codec.Field, shape c
 	walk := r.List(f, QueueEntryJobControlMinSize, shape)
 	for walk.Next(r) {
 		var item QueueEntryJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueEntryJobEndingsList is a list inside a received value. It was checked when it was read.
+type QueueEntryJobEndingsList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueEntryJobEndingsList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueEntryJobEndingsList) All() iter.Seq[QueueEntryJobEndingsView] {
+	return func(yield func(QueueEntryJobEndingsView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueEntryJobEndingsView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueEntryJobEndingsList) Owned() []QueueEntryJobEndings {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueEntryJobEndings, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueEntryJobEndingsList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueEntryJobEndingsMinSize, shape)
+	for walk.Next(r) {
+		var item QueueEntryJobEndingsView
 		item.read(r)
 	}
 	l.list = walk.End(r)

@@ -160,6 +160,13 @@ var (
 	fieldQueueEntryJobControl_ExpiresAfterFraction = codec.Field{Name: "queue.entry_job_control.expires_after_fraction"}
 )
 
+// Fields of QueueEntryJobEndings as errors name them.
+var (
+	valueQueueEntryJobEndings                     = codec.Field{Name: "queue.entry_job_endings"}
+	fieldQueueEntryJobEndings_Index               = codec.Field{Name: "queue.entry_job_endings.index"}
+	fieldQueueEntryJobEndings_DefaultKeepFinished = codec.Field{Name: "queue.entry_job_endings.default_keep_finished", Bound: "queue_keep_ms_max"}
+)
+
 // Fields of QueueDeliveryJobControl as errors name them.
 var (
 	valueQueueDeliveryJobControl             = codec.Field{Name: "queue.delivery_job_control"}
@@ -183,9 +190,10 @@ var (
 
 // Fields of QueueSettlementJobEndings as errors name them.
 var (
-	valueQueueSettlementJobEndings           = codec.Field{Name: "queue.settlement_job_endings"}
-	fieldQueueSettlementJobEndings_Index     = codec.Field{Name: "queue.settlement_job_endings.index"}
-	fieldQueueSettlementJobEndings_Unstarted = codec.Field{Name: "queue.settlement_job_endings.unstarted"}
+	valueQueueSettlementJobEndings             = codec.Field{Name: "queue.settlement_job_endings"}
+	fieldQueueSettlementJobEndings_Index       = codec.Field{Name: "queue.settlement_job_endings.index"}
+	fieldQueueSettlementJobEndings_Unstarted   = codec.Field{Name: "queue.settlement_job_endings.unstarted"}
+	fieldQueueSettlementJobEndings_Undecodable = codec.Field{Name: "queue.settlement_job_endings.undecodable"}
 )
 
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68"
@@ -212,6 +220,7 @@ var (
 	fieldQueueEnqueueRequest_RunAt                = codec.Field{Name: "queue.enqueue.run_at", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_DelayFraction        = codec.Field{Name: "queue.enqueue.delay_fraction", Clause: rulesQueueEnqueueRequest}
 	fieldQueueEnqueueRequest_ExpiresAfterFraction = codec.Field{Name: "queue.enqueue.expires_after_fraction", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_DefaultKeepFinished  = codec.Field{Name: "queue.enqueue.default_keep_finished", Bound: "queue_keep_ms_max", Clause: rulesQueueEnqueueRequest}
 )
 
 const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68"
@@ -349,6 +358,7 @@ var (
 	fieldQueueEnqueueBatchRequest_Upload            = codec.Field{Name: "queue.enqueue_batch.upload", Clause: rulesQueueEnqueueBatchRequest}
 	fieldQueueEnqueueBatchRequest_KeyLifetime       = codec.Field{Name: "queue.enqueue_batch.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueBatchRequest}
 	fieldQueueEnqueueBatchRequest_EntriesJobControl = codec.Field{Name: "queue.enqueue_batch.entries_job_control", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_EntriesJobEndings = codec.Field{Name: "queue.enqueue_batch.entries_job_endings", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
 )
 
 const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68"

@@ -736,6 +736,31 @@ var layoutQueueEntryJobControl = codec.Layout{
 	},
 }
 
+var layoutQueueEntryJobEndings = codec.Layout{
+	Name:  "queue.entry_job_endings",
+	Doc:   "The fields of one entry that need job_endings.",
+	Value: &valueQueueEntryJobEndings,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueEntryJobEndings_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "default_keep_finished",
+			Field:    &fieldQueueEntryJobEndings_DefaultKeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays if neither the job nor the queue's policy has keep_finished.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueDeliveryJobControl = codec.Layout{
 	Name:  "queue.delivery_job_control",
 	Doc:   "The fields of one delivery that need job_control.",
@@ -819,6 +844,13 @@ var layoutQueueSettlementJobEndings = codec.Layout{
 			Field:    &fieldQueueSettlementJobEndings_Unstarted,
 			Type:     codec.TypeBool,
 			Doc:      "For release. No handler has started the job, so its delivery does not count for the queue's rate.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "undecodable",
+			Field:    &fieldQueueSettlementJobEndings_Undecodable,
+			Type:     codec.TypeBool,
+			Doc:      "For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after queue_undecodable_ms of such retries.",
 			Presence: codec.Flagged,
 		},
 	},
@@ -998,6 +1030,17 @@ var layoutQueueEnqueueRequest = codec.Layout{
 			Ranged:   true,
 			Least:    1,
 			Most:     999,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "default_keep_finished",
+			Field:    &fieldQueueEnqueueRequest_DefaultKeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays if neither the job nor the queue's policy has keep_finished.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueKeepMsMax,
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1415,6 +1458,17 @@ var layoutQueueEnqueueBatchRequest = codec.Layout{
 			Doc:      "The later fields of entries, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
 			Elem:     &codec.LayoutField{Name: "entries_job_control", Field: &fieldQueueEnqueueBatchRequest_EntriesJobControl, Type: codec.TypePart, Doc: "The later fields of entries, for each item that has any, by rising index.", Part: &layoutQueueEntryJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
+		{
+			Name:     "entries_job_endings",
+			Field:    &fieldQueueEnqueueBatchRequest_EntriesJobEndings,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of entries, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "entries_job_endings", Field: &fieldQueueEnqueueBatchRequest_EntriesJobEndings, Type: codec.TypePart, Doc: "The later fields of entries, for each item that has any, by rising index.", Part: &layoutQueueEntryJobEndings},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  1,

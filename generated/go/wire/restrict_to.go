@@ -13,7 +13,7 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
 		return restrictStreamFetchReply(wanted, value)
 	}
-	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl) {
+	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl|CapJobEndings) {
 		return restrictScheduleDescribeReply(wanted, value)
 	}
 	return value
@@ -57,7 +57,7 @@ func restrictStreamFetchReply(wanted Capabilities, value []byte) []byte {
 
 func restrictScheduleDescribeReply(wanted Capabilities, value []byte) []byte {
 	var v ScheduleDescribeReplyView
-	if v.DecodeValue(value) != nil || !v.Schedules.laterJobControl.Present() {
+	if v.DecodeValue(value) != nil || !v.Schedules.laterJobControl.Present() && !v.Schedules.laterJobEndings.Present() {
 		return value
 	}
 	m := v.Owned()
@@ -70,6 +70,11 @@ func restrictScheduleDescribeReply(wanted Capabilities, value []byte) []byte {
 			m.Schedules[i].HasUnique = false
 			m.Schedules[i].HasReplace = false
 			m.Schedules[i].HasKeepFinished = false
+		}
+	}
+	if !wanted.Has(CapJobEndings) {
+		for i := range m.Schedules {
+			m.Schedules[i].HasDefaultKeepFinished = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

@@ -199,6 +199,10 @@ type ScheduleInfo struct {
 	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
 	KeepFinished    uint64
 	HasKeepFinished bool
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished and only in the carrier of a list.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // Sizes of a ScheduleInfo on the wire, in bytes. The largest is derived from the bounds.
@@ -245,31 +249,33 @@ func (m *ScheduleInfo) write(w *codec.Writer) {
 
 // ScheduleInfoView is a ScheduleInfo whose text, bytes and lists alias the value that it was read from.
 type ScheduleInfoView struct {
-	Route           []byte
-	Cron            []byte
-	Payload         []byte
-	TimeZone        []byte
-	Single          bool
-	Queue           []byte
-	HasQueue        bool
-	Missed          ScheduleMissedPolicy
-	HasMissed       bool
-	Misses          uint64
-	NextAt          uint64
-	MaxAttempts     uint32
-	HasMaxAttempts  bool
-	ExpiresAfter    uint64
-	HasExpiresAfter bool
-	Priority        int32
-	HasPriority     bool
-	Group           []byte
-	HasGroup        bool
-	Unique          []byte
-	HasUnique       bool
-	Replace         bool
-	HasReplace      bool
-	KeepFinished    uint64
-	HasKeepFinished bool
+	Route                  []byte
+	Cron                   []byte
+	Payload                []byte
+	TimeZone               []byte
+	Single                 bool
+	Queue                  []byte
+	HasQueue               bool
+	Missed                 ScheduleMissedPolicy
+	HasMissed              bool
+	Misses                 uint64
+	NextAt                 uint64
+	MaxAttempts            uint32
+	HasMaxAttempts         bool
+	ExpiresAfter           uint64
+	HasExpiresAfter        bool
+	Priority               int32
+	HasPriority            bool
+	Group                  []byte
+	HasGroup               bool
+	Unique                 []byte
+	HasUnique              bool
+	Replace                bool
+	HasReplace             bool
+	KeepFinished           uint64
+	HasKeepFinished        bool
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -284,31 +290,33 @@ func (v *ScheduleInfoView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *ScheduleInfoView) Owned() ScheduleInfo {
 	return ScheduleInfo{
-		Route:           string(v.Route),
-		Cron:            string(v.Cron),
-		Payload:         append([]byte(nil), v.Payload...),
-		TimeZone:        string(v.TimeZone),
-		Single:          v.Single,
-		Queue:           string(v.Queue),
-		HasQueue:        v.HasQueue,
-		Missed:          v.Missed,
-		HasMissed:       v.HasMissed,
-		Misses:          v.Misses,
-		NextAt:          v.NextAt,
-		MaxAttempts:     v.MaxAttempts,
-		HasMaxAttempts:  v.HasMaxAttempts,
-		ExpiresAfter:    v.ExpiresAfter,
-		HasExpiresAfter: v.HasExpiresAfter,
-		Priority:        v.Priority,
-		HasPriority:     v.HasPriority,
-		Group:           string(v.Group),
-		HasGroup:        v.HasGroup,
-		Unique:          string(v.Unique),
-		HasUnique:       v.HasUnique,
-		Replace:         v.Replace,
-		HasReplace:      v.HasReplace,
-		KeepFinished:    v.KeepFinished,
-		HasKeepFinished: v.HasKeepFinished,
+		Route:                  string(v.Route),
+		Cron:                   string(v.Cron),
+		Payload:                append([]byte(nil), v.Payload...),
+		TimeZone:               string(v.TimeZone),
+		Single:                 v.Single,
+		Queue:                  string(v.Queue),
+		HasQueue:               v.HasQueue,
+		Missed:                 v.Missed,
+		HasMissed:              v.HasMissed,
+		Misses:                 v.Misses,
+		NextAt:                 v.NextAt,
+		MaxAttempts:            v.MaxAttempts,
+		HasMaxAttempts:         v.HasMaxAttempts,
+		ExpiresAfter:           v.ExpiresAfter,
+		HasExpiresAfter:        v.HasExpiresAfter,
+		Priority:               v.Priority,
+		HasPriority:            v.HasPriority,
+		Group:                  string(v.Group),
+		HasGroup:               v.HasGroup,
+		Unique:                 string(v.Unique),
+		HasUnique:              v.HasUnique,
+		Replace:                v.Replace,
+		HasReplace:             v.HasReplace,
+		KeepFinished:           v.KeepFinished,
+		HasKeepFinished:        v.HasKeepFinished,
+		DefaultKeepFinished:    v.DefaultKeepFinished,
+		HasDefaultKeepFinished: v.HasDefaultKeepFinished,
 	}
 }
 
@@ -497,6 +505,82 @@ func (v *ScheduleInfoJobControlView) read(r *codec.Reader) {
 	if v.HasKeepFinished = r.Bool(&fieldScheduleInfoJobControl_KeepFinished); v.HasKeepFinished {
 		v.KeepFinished = r.U64(&fieldScheduleInfoJobControl_KeepFinished)
 		r.Range(&fieldScheduleInfoJobControl_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+}
+
+// ScheduleInfoJobEndings is a part of other values. The fields of one info that need job_endings.
+type ScheduleInfoJobEndings struct {
+	// The item, from 0.
+	Index uint32
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// Sizes of a ScheduleInfoJobEndings on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleInfoJobEndingsMinSize = 5
+	ScheduleInfoJobEndingsMaxSize = 13
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleInfoJobEndings) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleInfoJobEndings)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleInfoJobEndings) DecodeValue(value []byte) error {
+	var v ScheduleInfoJobEndingsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleInfoJobEndings) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasDefaultKeepFinished)
+	if m.HasDefaultKeepFinished {
+		w.U64(m.DefaultKeepFinished)
+		w.Range(&fieldScheduleInfoJobEndings_DefaultKeepFinished, m.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
+}
+
+// ScheduleInfoJobEndingsView is a ScheduleInfoJobEndings whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleInfoJobEndingsView struct {
+	Index                  uint32
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleInfoJobEndingsView) DecodeValue(value []byte) error {
+	*v = ScheduleInfoJobEndingsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleInfoJobEndings)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleInfoJobEndingsView) Owned() ScheduleInfoJobEndings {
+	return ScheduleInfoJobEndings{
+		Index:                  v.Index,
+		DefaultKeepFinished:    v.DefaultKeepFinished,
+		HasDefaultKeepFinished: v.HasDefaultKeepFinished,
+	}
+}
+
+func (v *ScheduleInfoJobEndingsView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldScheduleInfoJobEndings_Index)
+	if v.HasDefaultKeepFinished = r.Bool(&fieldScheduleInfoJobEndings_DefaultKeepFinished); v.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = r.U64(&fieldScheduleInfoJobEndings_DefaultKeepFinished)
+		r.Range(&fieldScheduleInfoJobEndings_DefaultKeepFinished, v.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
 	}
 }
 
@@ -1512,6 +1596,10 @@ type ScheduleDefineRequest struct {
 	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
+	// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasDefaultKeepFinished.
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // Sizes of a ScheduleDefineRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1558,82 +1646,91 @@ func (m *ScheduleDefineRequest) write(w *codec.Writer) {
 	if m.HasSingle {
 		w.Bool(m.Single)
 	}
-	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasMaxAttempts)
 	}
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
 		w.Range(&fieldScheduleDefineRequest_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
-	if m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+	if m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasExpiresAfter)
 	}
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
 		w.Range(&fieldScheduleDefineRequest_ExpiresAfter, m.ExpiresAfter, 1, bounds.QueueKeepMsMax)
 	}
-	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasPriority)
 	}
 	if m.HasPriority {
 		w.I32(m.Priority)
 		w.SignedRange(&fieldScheduleDefineRequest_Priority, int64(m.Priority), -100, bounds.QueuePriorityMax)
 	}
-	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasGroup)
 	}
 	if m.HasGroup {
 		w.String(&fieldScheduleDefineRequest_Group, m.Group, bounds.QueueGroupBytesMax)
 	}
-	if m.HasUnique || m.HasReplace || m.HasKeepFinished {
+	if m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasUnique)
 	}
 	if m.HasUnique {
 		w.String(&fieldScheduleDefineRequest_Unique, m.Unique, bounds.QueueUniqueBytesMax)
 	}
-	if m.HasReplace || m.HasKeepFinished {
+	if m.HasReplace || m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasReplace)
 	}
 	if m.HasReplace {
 		w.Bool(m.Replace)
 	}
-	if m.HasKeepFinished {
+	if m.HasKeepFinished || m.HasDefaultKeepFinished {
 		w.Bool(m.HasKeepFinished)
 	}
 	if m.HasKeepFinished {
 		w.U64(m.KeepFinished)
 		w.Range(&fieldScheduleDefineRequest_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
 	}
+	if m.HasDefaultKeepFinished {
+		w.Bool(m.HasDefaultKeepFinished)
+	}
+	if m.HasDefaultKeepFinished {
+		w.U64(m.DefaultKeepFinished)
+		w.Range(&fieldScheduleDefineRequest_DefaultKeepFinished, m.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
+	}
 }
 
 // ScheduleDefineRequestView is a ScheduleDefineRequest whose text, bytes and lists alias the value that it was read
 // from.
 type ScheduleDefineRequestView struct {
-	Route           []byte
-	Cron            []byte
-	Payload         []byte
-	Queue           []byte
-	HasQueue        bool
-	Missed          ScheduleMissedPolicy
-	HasMissed       bool
-	TimeZone        []byte
-	HasTimeZone     bool
-	Single          bool
-	HasSingle       bool
-	MaxAttempts     uint32
-	HasMaxAttempts  bool
-	ExpiresAfter    uint64
-	HasExpiresAfter bool
-	Priority        int32
-	HasPriority     bool
-	Group           []byte
-	HasGroup        bool
-	Unique          []byte
-	HasUnique       bool
-	Replace         bool
-	HasReplace      bool
-	KeepFinished    uint64
-	HasKeepFinished bool
+	Route                  []byte
+	Cron                   []byte
+	Payload                []byte
+	Queue                  []byte
+	HasQueue               bool
+	Missed                 ScheduleMissedPolicy
+	HasMissed              bool
+	TimeZone               []byte
+	HasTimeZone            bool
+	Single                 bool
+	HasSingle              bool
+	MaxAttempts            uint32
+	HasMaxAttempts         bool
+	ExpiresAfter           uint64
+	HasExpiresAfter        bool
+	Priority               int32
+	HasPriority            bool
+	Group                  []byte
+	HasGroup               bool
+	Unique                 []byte
+	HasUnique              bool
+	Replace                bool
+	HasReplace             bool
+	KeepFinished           uint64
+	HasKeepFinished        bool
+	DefaultKeepFinished    uint64
+	HasDefaultKeepFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1648,31 +1745,33 @@ func (v *ScheduleDefineRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *ScheduleDefineRequestView) Owned() ScheduleDefineRequest {
 	return ScheduleDefineRequest{
-		Route:           string(v.Route),
-		Cron:            string(v.Cron),
-		Payload:         append([]byte(nil), v.Payload...),
-		Queue:           string(v.Queue),
-		HasQueue:        v.HasQueue,
-		Missed:          v.Missed,
-		HasMissed:       v.HasMissed,
-		TimeZone:        string(v.TimeZone),
-		HasTimeZone:     v.HasTimeZone,
-		Single:          v.Single,
-		HasSingle:       v.HasSingle,
-		MaxAttempts:     v.MaxAttempts,
-		HasMaxAttempts:  v.HasMaxAttempts,
-		ExpiresAfter:    v.ExpiresAfter,
-		HasExpiresAfter: v.HasExpiresAfter,
-		Priority:        v.Priority,
-		HasPriority:     v.HasPriority,
-		Group:           string(v.Group),
-		HasGroup:        v.HasGroup,
-		Unique:          string(v.Unique),
-		HasUnique:       v.HasUnique,
-		Replace:         v.Replace,
-		HasReplace:      v.HasReplace,
-		KeepFinished:    v.KeepFinished,
-		HasKeepFinished: v.HasKeepFinished,
+		Route:                  string(v.Route),
+		Cron:                   string(v.Cron),
+		Payload:                append([]byte(nil), v.Payload...),
+		Queue:                  string(v.Queue),
+		HasQueue:               v.HasQueue,
+		Missed:                 v.Missed,
+		HasMissed:              v.HasMissed,
+		TimeZone:               string(v.TimeZone),
+		HasTimeZone:            v.HasTimeZone,
+		Single:                 v.Single,
+		HasSingle:              v.HasSingle,
+		MaxAttempts:            v.MaxAttempts,
+		HasMaxAttempts:         v.HasMaxAttempts,
+		ExpiresAfter:           v.ExpiresAfter,
+		HasExpiresAfter:        v.HasExpiresAfter,
+		Priority:               v.Priority,
+		HasPriority:            v.HasPriority,
+		Group:                  string(v.Group),
+		HasGroup:               v.HasGroup,
+		Unique:                 string(v.Unique),
+		HasUnique:              v.HasUnique,
+		Replace:                v.Replace,
+		HasReplace:             v.HasReplace,
+		KeepFinished:           v.KeepFinished,
+		HasKeepFinished:        v.HasKeepFinished,
+		DefaultKeepFinished:    v.DefaultKeepFinished,
+		HasDefaultKeepFinished: v.HasDefaultKeepFinished,
 	}
 }
 
@@ -1738,6 +1837,13 @@ func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
 	if v.HasKeepFinished {
 		v.KeepFinished = r.U64(&fieldScheduleDefineRequest_KeepFinished)
 		r.Range(&fieldScheduleDefineRequest_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if r.More() {
+		v.HasDefaultKeepFinished = r.Bool(&fieldScheduleDefineRequest_DefaultKeepFinished)
+	}
+	if v.HasDefaultKeepFinished {
+		v.DefaultKeepFinished = r.U64(&fieldScheduleDefineRequest_DefaultKeepFinished)
+		r.Range(&fieldScheduleDefineRequest_DefaultKeepFinished, v.DefaultKeepFinished, 1, bounds.QueueKeepMsMax)
 	}
 }
 
@@ -1917,16 +2023,23 @@ func (m *ScheduleDescribeReply) DecodeValue(value []byte) error {
 func (m *ScheduleDescribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	carrierSchedulesJobControl := countScheduleInfoJobControl(m.Schedules)
+	carrierSchedulesJobEndings := countScheduleInfoJobEndings(m.Schedules)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.String(&fieldScheduleDescribeReply_Next, m.Next, bounds.RouteBytesMax)
 	}
 	writeScheduleInfoList(w, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
-	if carrierSchedulesJobControl != 0 {
+	if carrierSchedulesJobControl != 0 || carrierSchedulesJobEndings != 0 {
 		w.Bool(carrierSchedulesJobControl != 0)
 	}
 	if carrierSchedulesJobControl != 0 {
 		writeScheduleInfoJobControlList(w, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules, carrierSchedulesJobControl)
+	}
+	if carrierSchedulesJobEndings != 0 {
+		w.Bool(carrierSchedulesJobEndings != 0)
+	}
+	if carrierSchedulesJobEndings != 0 {
+		writeScheduleInfoJobEndingsList(w, &fieldScheduleDescribeReply_SchedulesJobEndings, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules, carrierSchedulesJobEndings)
 	}
 }
 
@@ -1968,6 +2081,13 @@ func (v *ScheduleDescribeReplyView) read(r *codec.Reader) {
 		carrier.read(r, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
 		v.Schedules.laterJobControl = carrier.list
 		r.Carrier(&fieldScheduleDescribeReply_SchedulesJobControl, start, v.Schedules.fitsJobControl())
+	}
+	if r.More() && r.Bool(&fieldScheduleDescribeReply_SchedulesJobEndings) {
+		start := r.Offset()
+		var carrier ScheduleInfoJobEndingsList
+		carrier.read(r, &fieldScheduleDescribeReply_SchedulesJobEndings, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+		v.Schedules.laterJobEndings = carrier.list
+		r.Carrier(&fieldScheduleDescribeReply_SchedulesJobEndings, start, v.Schedules.fitsJobEndings())
 	}
 }
 
@@ -2187,6 +2307,7 @@ func writeScheduleEntryList(w *codec.Writer, f *codec.Field, shape codec.ListSha
 type ScheduleInfoList struct {
 	list            codec.List
 	laterJobControl codec.List
+	laterJobEndings codec.List
 }
 
 // Len returns the number of elements.
@@ -2199,11 +2320,15 @@ func (l ScheduleInfoList) All() iter.Seq[ScheduleInfoView] {
 	return func(yield func(ScheduleInfoView) bool) {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
+		laterJobEndings := l.laterJobEndings.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item ScheduleInfoView
 			item.read(&r)
 			if laterJobControl.AtIndex(index) {
 				item.mergeJobControl(&laterJobControl)
+			}
+			if laterJobEndings.AtIndex(index) {
+				item.mergeJobEndings(&laterJobEndings)
 			}
 			if !yield(item) {
 				return
@@ -2297,6 +2422,58 @@ func (l *ScheduleInfoList) fitsJobControl() bool {
 	return !laterJobControl.More()
 }
 
+// countScheduleInfoJobEndings returns the number of items that have any of the carrier's fields.
+func countScheduleInfoJobEndings(items []ScheduleInfo) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasDefaultKeepFinished
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeScheduleInfoJobEndingsList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := ScheduleInfoJobEndings{Index: uint32(i)}
+		from := &items[i]
+		element.DefaultKeepFinished, element.HasDefaultKeepFinished = from.DefaultKeepFinished, from.HasDefaultKeepFinished
+		if element.HasDefaultKeepFinished {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobEndings reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *ScheduleInfoView) mergeJobEndings(r *codec.Reader) bool {
+	var item ScheduleInfoJobEndingsView
+	item.read(r)
+	v.DefaultKeepFinished, v.HasDefaultKeepFinished = item.DefaultKeepFinished, item.HasDefaultKeepFinished
+	return true
+}
+
+// fitsJobEndings reports whether every element of the carrier finds an item that has its fields.
+func (l *ScheduleInfoList) fitsJobEndings() bool {
+	r, walk := l.list.Walk()
+	laterJobEndings := l.laterJobEndings.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item ScheduleInfoView
+		item.read(&r)
+		if laterJobEndings.AtIndex(index) && !item.mergeJobEndings(&laterJobEndings) {
+			return false
+		}
+	}
+	return !laterJobEndings.More()
+}
+
 func writeScheduleInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
@@ -2349,6 +2526,51 @@ func (l *ScheduleInfoJobControlList) read(r *codec.Reader, f *codec.Field, shape
 	walk := r.List(f, ScheduleInfoJobControlMinSize, shape)
 	for walk.Next(r) {
 		var item ScheduleInfoJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// ScheduleInfoJobEndingsList is a list inside a received value. It was checked when it was read.
+type ScheduleInfoJobEndingsList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l ScheduleInfoJobEndingsList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l ScheduleInfoJobEndingsList) All() iter.Seq[ScheduleInfoJobEndingsView] {
+	return func(yield func(ScheduleInfoJobEndingsView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item ScheduleInfoJobEndingsView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l ScheduleInfoJobEndingsList) Owned() []ScheduleInfoJobEndings {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]ScheduleInfoJobEndings, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *ScheduleInfoJobEndingsList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, ScheduleInfoJobEndingsMinSize, shape)
+	for walk.Next(r) {
+		var item ScheduleInfoJobEndingsView
 		item.read(r)
 	}
 	l.list = walk.End(r)

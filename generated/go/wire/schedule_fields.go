@@ -40,6 +40,13 @@ var (
 	fieldScheduleInfoJobControl_KeepFinished = codec.Field{Name: "schedule.info_job_control.keep_finished", Bound: "queue_keep_ms_max"}
 )
 
+// Fields of ScheduleInfoJobEndings as errors name them.
+var (
+	valueScheduleInfoJobEndings                     = codec.Field{Name: "schedule.info_job_endings"}
+	fieldScheduleInfoJobEndings_Index               = codec.Field{Name: "schedule.info_job_endings.index"}
+	fieldScheduleInfoJobEndings_DefaultKeepFinished = codec.Field{Name: "schedule.info_job_endings.default_keep_finished", Bound: "queue_keep_ms_max"}
+)
+
 const rulesScheduleCreateRequest = "H-01, H-06, H-13"
 
 // Fields of ScheduleCreateRequest as errors name them.
@@ -169,21 +176,22 @@ const rulesScheduleDefineRequest = "H-14, H-15, H-16, H-17, H-21"
 
 // Fields of ScheduleDefineRequest as errors name them.
 var (
-	valueScheduleDefineRequest              = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Route        = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Cron         = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Payload      = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Queue        = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Missed       = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_TimeZone     = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Single       = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_MaxAttempts  = codec.Field{Name: "schedule.define.max_attempts", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_ExpiresAfter = codec.Field{Name: "schedule.define.expires_after", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Priority     = codec.Field{Name: "schedule.define.priority", Bound: "queue_priority_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Group        = codec.Field{Name: "schedule.define.group", Bound: "queue_group_bytes_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Unique       = codec.Field{Name: "schedule.define.unique", Bound: "queue_unique_bytes_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Replace      = codec.Field{Name: "schedule.define.replace", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_KeepFinished = codec.Field{Name: "schedule.define.keep_finished", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
+	valueScheduleDefineRequest                     = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Route               = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Cron                = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Payload             = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Queue               = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Missed              = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_TimeZone            = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Single              = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_MaxAttempts         = codec.Field{Name: "schedule.define.max_attempts", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_ExpiresAfter        = codec.Field{Name: "schedule.define.expires_after", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Priority            = codec.Field{Name: "schedule.define.priority", Bound: "queue_priority_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Group               = codec.Field{Name: "schedule.define.group", Bound: "queue_group_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Unique              = codec.Field{Name: "schedule.define.unique", Bound: "queue_unique_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Replace             = codec.Field{Name: "schedule.define.replace", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_KeepFinished        = codec.Field{Name: "schedule.define.keep_finished", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_DefaultKeepFinished = codec.Field{Name: "schedule.define.default_keep_finished", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
 )
 
 const rulesScheduleDefineReply = "H-14, H-15, H-16, H-17, H-21"
@@ -213,6 +221,7 @@ var (
 	fieldScheduleDescribeReply_Next                = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
 	fieldScheduleDescribeReply_Schedules           = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
 	fieldScheduleDescribeReply_SchedulesJobControl = codec.Field{Name: "schedule.describe.reply.schedules_job_control", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_SchedulesJobEndings = codec.Field{Name: "schedule.describe.reply.schedules_job_endings", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
 )
 
 const rulesScheduleNotify = "H-08, H-09"

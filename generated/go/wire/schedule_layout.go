@@ -196,6 +196,31 @@ var layoutScheduleInfoJobControl = codec.Layout{
 	},
 }
 
+var layoutScheduleInfoJobEndings = codec.Layout{
+	Name:  "schedule.info_job_endings",
+	Doc:   "The fields of one info that need job_endings.",
+	Value: &valueScheduleInfoJobEndings,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldScheduleInfoJobEndings_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "default_keep_finished",
+			Field:    &fieldScheduleInfoJobEndings_DefaultKeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays if neither the job nor the queue's policy has keep_finished.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutScheduleCreateRequest = codec.Layout{
 	Name:  "schedule.create",
 	Doc:   "Store a definition, in place of one with the same route.",
@@ -636,6 +661,17 @@ var layoutScheduleDefineRequest = codec.Layout{
 			Most:     bounds.QueueKeepMsMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "default_keep_finished",
+			Field:    &fieldScheduleDefineRequest_DefaultKeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays if neither the job nor the queue's policy has keep_finished.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -719,6 +755,17 @@ var layoutScheduleDescribeReply = codec.Layout{
 			Doc:      "The later fields of schedules, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
 			Elem:     &codec.LayoutField{Name: "schedules_job_control", Field: &fieldScheduleDescribeReply_SchedulesJobControl, Type: codec.TypePart, Doc: "The later fields of schedules, for each item that has any, by rising index.", Part: &layoutScheduleInfoJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
+		{
+			Name:     "schedules_job_endings",
+			Field:    &fieldScheduleDescribeReply_SchedulesJobEndings,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of schedules, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "schedules_job_endings", Field: &fieldScheduleDescribeReply_SchedulesJobEndings, Type: codec.TypePart, Doc: "The later fields of schedules, for each item that has any, by rising index.", Part: &layoutScheduleInfoJobEndings},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  2,

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0x9ad5fd34deeeffa8
+	SpecFingerprint uint64 = 0xcdfe84273e2b626f
 	HelloVersion           = 1
 )
 

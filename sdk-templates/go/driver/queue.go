@@ -68,7 +68,7 @@ func completeMessage(ctx context.Context, m *fitz.QueueMessage, _ *args) error {
 }
 
 func retryMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
-	return m.Retry(ctx, a.Reason, &fitz.RetryOptions{Delay: a.DelayMs.duration()})
+	return m.Retry(ctx, a.Reason, &fitz.RetryOptions{Delay: a.DelayMs.duration(), Undecodable: a.Undecodable})
 }
 
 func rejectMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {

@@ -314,6 +314,7 @@ type args struct {
 	Start                                              string // hex for a range of keys, a word for a consumer
 	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
 	Type, TypePrefix, Cron, Reason, Text               string
+	Undecodable                                        bool
 	Types, ExceptTypes                                 []string
 	Entries                                            []args
 	Count, Prefetch                                    int

@@ -48,9 +48,11 @@ type delivery struct {
 	reservation       time.Duration // that its TAKE asked for
 	bodyAbsent        bool
 	keepFirst         bool // it is a last attempt, which must be kept before its handler starts
+	limited, last     bool // it has a limit of attempts, and this is the last
 	files             payloads
 
-	result atomic.Pointer[[]byte] // the last one of SetResult
+	result    atomic.Pointer[[]byte] // the last one of SetResult
+	resultErr atomic.Pointer[error]  // why SetResult last could not take a result
 
 	job                *job        // nil after Receive
 	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE
@@ -110,6 +112,11 @@ type RetryOptions struct {
 	// Delay is how long the broker holds the message back, rounded up to milliseconds. Zero selects the broker's
 	// backoff, which grows with the message's attempts.
 	Delay time.Duration
+
+	// Undecodable reports that this worker cannot decode the body, which a newer one may. A message without a limit of
+	// attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt if
+	// the broker lacks the capability job_endings.
+	Undecodable bool
 }
 
 // Retry uses up this attempt, and returns once that is durable. The message is redelivered after a delay, with the
@@ -119,23 +126,30 @@ type RetryOptions struct {
 // Retry, Reject and Snooze fail with handle.stale if the reservation has ended or the delivery already has an outcome.
 // In a handler they replace the handler's result, and the consumer delivers the outcome even if ctx ends.
 func (m *QueueMessage) Retry(ctx context.Context, reason string, o *RetryOptions) error {
-	return m.delivery.settle(ctx, wire.QueueOutcomeRetry, reason, cmp.Or(o, &RetryOptions{}).Delay)
+	d, options := m.delivery, *cmp.Or(o, &RetryOptions{})
+	if options.Undecodable && !d.session.has(wire.CapJobEndings) { // that broker would retry it forever
+		if !d.limited && d.attempt >= sdk.DefaultQueueUndecodableAttempts {
+			return m.Reject(ctx, reason)
+		}
+		options.Undecodable = false
+	}
+	return d.settle(ctx, wire.QueueOutcomeRetry, reason, options)
 }
 
 // Reject makes the message a dead letter with a reason, and returns once that is durable. See Retry for its errors.
 func (m *QueueMessage) Reject(ctx context.Context, reason string) error {
-	return m.delivery.settle(ctx, wire.QueueOutcomeReject, reason, 0)
+	return m.delivery.settle(ctx, wire.QueueOutcomeReject, reason, RetryOptions{})
 }
 
 // Snooze redelivers the message after a delay without using an attempt, and returns once that is durable. The delay is
 // rounded up to milliseconds. See Retry for its errors.
 func (m *QueueMessage) Snooze(ctx context.Context, delay time.Duration) error {
-	return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", delay)
+	return m.delivery.settle(ctx, wire.QueueOutcomeSnooze, "", RetryOptions{Delay: delay})
 }
 
 // settle sends an outcome that the program chose.
-func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason string, delay time.Duration) error {
-	op := &sdk.QueueSettleOperation
+func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason string, o RetryOptions) error {
+	op, delay := &sdk.QueueSettleOperation, o.Delay
 	const longest = bounds.QueueRetryDelayMsMax * time.Millisecond
 	if delay < 0 || delay > longest {
 		return in(op.Name, d.route, invalid(fmt.Errorf("delay must be from 0 to %v, not %v", longest, delay)))
@@ -143,6 +157,7 @@ func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason
 	one := d.settlement(outcome, reason)
 	one.Delay = uint64((delay + time.Millisecond - 1).Milliseconds())
 	one.HasDelay = delay > 0 || outcome == wire.QueueOutcomeSnooze
+	one.Undecodable, one.HasUndecodable = o.Undecodable, o.Undecodable
 	if d.job != nil {
 		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, one))
 	}
@@ -179,13 +194,7 @@ func (d *delivery) hasOutcome() bool {
 // settlement returns the wire form of an outcome, with the reason as valid UTF-8 within its limit. Only a completion
 // has the result.
 func (d *delivery) settlement(outcome wire.QueueOutcome, reason string) wire.QueueSettlement {
-	reason = strings.ToValidUTF8(reason, string(utf8.RuneError))
-	if end := bounds.QueueReasonBytesMax; len(reason) > end {
-		for !utf8.RuneStart(reason[end]) {
-			end--
-		}
-		reason = reason[:end]
-	}
+	reason = fitText(reason, bounds.QueueReasonBytesMax)
 	one := wire.QueueSettlement{
 		MessageID: d.id, Token: d.token, SentAt: d.sentAt, Outcome: outcome, Reason: reason, HasReason: reason != "",
 	}
@@ -193,4 +202,16 @@ func (d *delivery) settlement(outcome wire.QueueOutcome, reason string) wire.Que
 		one.Result, one.HasResult = *result, true
 	}
 	return one
+}
+
+// fitText returns text as valid UTF-8 of at most limit bytes, cut at a character boundary.
+func fitText(text string, limit int) string {
+	text = strings.ToValidUTF8(text, string(utf8.RuneError))
+	if len(text) <= limit {
+		return text
+	}
+	for !utf8.RuneStart(text[limit]) {
+		limit--
+	}
+	return text[:limit]
 }

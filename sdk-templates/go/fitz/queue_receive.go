@@ -164,6 +164,7 @@ func (t *takeReply) DecodeValue(value []byte) error {
 			session: t.session, route: cmp.Or(one.ConcreteRoute, t.selector), id: one.MessageID, token: one.Token,
 			sentAt: one.SentAt, attempt: one.Attempt, reserved: reserved, reservation: t.Reservation,
 			keepFirst: one.KeepFirst, files: payloadsOf(reply.Files, i),
+			limited: one.HasMaxAttempts, last: one.HasMaxAttempts && one.Attempt >= one.MaxAttempts,
 		}
 		d.bodyAbsent = !one.HasBody && d.files.body == nil
 		d.message = QueueMessage{

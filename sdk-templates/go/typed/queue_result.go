@@ -16,9 +16,9 @@ import (
 // call ResultQueue.SetResult before the message's Commit or Complete.
 type ResultHandler[T, R any] func(ctx context.Context, job T, message *fitz.QueueMessage) (R, error)
 
-// ResultQueue is a queue of jobs of the type T that have a result of the type R. A job that it sends without
-// KeepFinished is kept for a day after it has finished (fitz.DefaultResultKeep). A job that goes through Encode needs
-// its own KeepFinished, or the queue's policy.
+// ResultQueue is a queue of jobs of the type T that have a result of the type R. A job that it sends is kept
+// for a day after it has finished (fitz.DefaultResultKeep), unless the job or the queue's policy has KeepFinished. For
+// the same with a job that goes through Encode, set its DefaultKeepFinished.
 type ResultQueue[T, R any] struct {
 	sender[T]
 	results Codec[R]
@@ -26,8 +26,7 @@ type ResultQueue[T, R any] struct {
 
 // NewResultQueue returns a handle for a queue such as queue://acme/shop/orders.
 func NewResultQueue[T, R any](client *fitz.Client, route string) *ResultQueue[T, R] {
-	keep := fitz.DefaultResultKeep
-	return &ResultQueue[T, R]{sender[T]{newHandle[T](client, route), &keep}, JSON[R]{}}
+	return &ResultQueue[T, R]{sender[T]{newHandle[T](client, route), fitz.DefaultResultKeep}, JSON[R]{}}
 }
 
 // WithCodecs returns a copy of the handle that uses other codecs. A result that encodes to no bytes counts as none.
@@ -35,11 +34,19 @@ func (q *ResultQueue[T, R]) WithCodecs(jobs Codec[T], results Codec[R]) *ResultQ
 	return &ResultQueue[T, R]{sender[T]{q.with(jobs), q.keep}, results}
 }
 
+// WithRejectUndecodable returns a copy of the handle whose consumers make a dead letter of a job that does not decode
+// at once, instead of leaving it to a newer worker.
+func (q *ResultQueue[T, R]) WithRejectUndecodable() *ResultQueue[T, R] {
+	rejecting := *q
+	rejecting.rejectsUndecodable = true
+	return &rejecting
+}
+
 // Consume starts a consumer, as fitz.QueueClient.Consume does.
 func (q *ResultQueue[T, R]) Consume(
 	ctx context.Context, handler ResultHandler[T, R], o *fitz.ConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
-	return q.client.Queue().Consume(ctx, q.route, q.storingResult(handler).untyped(q.codec), o)
+	return q.client.Queue().Consume(ctx, q.route, q.storingResult(handler).untyped(q.handle), o)
 }
 
 // storingResult returns a handler that stores what the given one returns. It keeps nil, which Consume rejects.

@@ -19,6 +19,14 @@ func NewStream[T any](client *fitz.Client, route string) *Stream[T] {
 // WithCodec returns a copy of the handle that uses another codec.
 func (s *Stream[T]) WithCodec(codec Codec[T]) *Stream[T] { return &Stream[T]{s.with(codec)} }
 
+// WithRejectUndecodable returns a copy of the handle whose consumers make a dead letter of a record that does not decode
+// at once, instead of leaving it to a newer worker.
+func (s *Stream[T]) WithRejectUndecodable() *Stream[T] {
+	rejecting := *s
+	rejecting.rejectsUndecodable = true
+	return &rejecting
+}
+
 // Encode returns the body of a record, for a commit.
 func (s *Stream[T]) Encode(value T) ([]byte, error) {
 	return encode(s.codec, value, subject{op: fitz.OpStreamAppend, route: s.route})
@@ -64,11 +72,11 @@ func (s *Stream[T]) Follow(o *fitz.ReadOptions) *StreamReader[T] {
 }
 
 // Consume handles the records as jobs of a queue, as fitz.StreamClient.Consume does. A record that does not decode
-// becomes a dead letter of that queue.
+// fails as Handler describes, and holds up the records that are ordered behind it meanwhile.
 func (s *Stream[T]) Consume(
 	ctx context.Context, queue string, handler Handler[T], o *fitz.StreamConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
-	return s.client.Stream().Consume(ctx, s.route, queue, handler.untyped(s.codec), o)
+	return s.client.Stream().Consume(ctx, s.route, queue, handler.untyped(s.handle), o)
 }
 
 // StreamRecord is a record with its decoded body.

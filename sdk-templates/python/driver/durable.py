@@ -256,7 +256,8 @@ async def queue_complete(call: Call) -> None:
 
 @command("queue.retry")
 async def queue_retry(call: Call) -> None:
-    await message_of(call).retry(call.args.get("reason") or "", **call.given("delay_ms"))
+    undecodable = bool(call.args.get("undecodable"))
+    await message_of(call).retry(call.args.get("reason") or "", undecodable=undecodable, **call.given("delay_ms"))
 
 
 @command("queue.reject")

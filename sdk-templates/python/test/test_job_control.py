@@ -180,8 +180,6 @@ async def test_jobs_still_complete_when_the_broker_has_lost_the_capability(broke
             finish.set()
             with pytest.raises(FitzError, match=r"conn\.unsupported"):
                 message.set_result("other")
-            with pytest.raises(FitzError, match=r"conn\.unsupported"):
-                await message.progress("half")
         await received.commit(Commit())
         assert [one async for one in client.queue.peek(queue)] == []
         assert [one.settlements[0].result for one in faults.tap.requests(QUEUE_SETTLE)] == [None]

@@ -71,7 +71,7 @@ async def test_a_job_has_a_result_or_becomes_a_dead_letter(
         return await message.reject("not on the menu") if order.item == "gravel" else receipt_for(order)
 
     async with connect(broker) as client:
-        orders = typed.Queue(client, route("queue"), Order, Receipt)
+        orders = typed.Queue(client, route("queue"), Order, Receipt, reject_undecodable=True)
         first = (await orders.send_many(ORDERS)).first_id
         assert (await orders.get(first)).result is None
         async with orders.consume(bill):
@@ -88,7 +88,7 @@ def test_a_blocking_handler_has_the_same_outcomes(broker: dict[str, str], caplog
         return message.reject("not on the menu") if order.item == "gravel" else receipt_for(order)
 
     with fitzwire.sync.connect(f"tcp://{broker['tcp']}") as client:
-        orders = blocking.Queue(client, route("queue"), Order, Receipt)
+        orders = blocking.Queue(client, route("queue"), Order, Receipt, reject_undecodable=True)
         first = orders.send_many(ORDERS).first_id
         with orders.consume(bill):
             jobs = [orders.wait(first + index, 30) for index in range(len(ORDERS))]
@@ -169,7 +169,7 @@ async def test_an_item_that_does_not_decode_fails_alone(broker: dict[str, str]) 
         handled.put_nowait(order)
 
     async with connect(broker) as client:
-        log, fed = typed.Stream(client, route("stream"), Order), route("queue")
+        log, fed = typed.Stream(client, route("stream"), Order, reject_undecodable=True), route("queue")
         await log.append(StreamEntry(BAD), tea)
         reader = log.read()
         assert values([one async for one in reader]) == [f"{log.route} offset 0", tea]

@@ -227,7 +227,7 @@ async def test_one_job_takes_at_most_half_of_the_slots(broker: dict[str, str]) -
             for _ in range(2):
                 await faults.events["fitz.queue.handler_failed"].get()
             handlers.finish.set()
-        assert await jobs(client, queue) == [("dead", 2, "earlier runs of this job have not returned")]
+        assert await jobs(client, queue) == [("delayed", 1, "handler timed out after 0.5s")]
         assert handlers.begun.empty()
 
 

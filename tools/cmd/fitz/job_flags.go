@@ -26,6 +26,8 @@ type jobFlags struct {
 	Unique       bytesArg      `placeholder:"KEY" help:"Store nothing while an unfinished job of the queue has this key."`
 	Replace      bool          `help:"With --unique, cancel the waiting jobs with the key and store this one. It needs write permission."`
 	KeepFinished time.Duration `name:"keep-finished" placeholder:"DURATION" help:"Keep the job's record this long after it has finished, instead of the queue's setting. With 0, keep none."`
+
+	DefaultKeepFinished time.Duration `name:"default-keep-finished" placeholder:"DURATION" help:"Keep the job's record this long if neither the job nor the queue has --keep-finished."`
 }
 
 // entry checks the flags and returns them as the options of a job.
@@ -37,11 +39,12 @@ func (f *jobFlags) entry(a *app, expiresMax time.Duration) (e fitz.QueueEntry, e
 		return e, usage("--replace needs --unique")
 	}
 	e = fitz.QueueEntry{MaxAttempts: f.MaxAttempts, Priority: int32(f.Priority), Replace: f.Replace}
-	var errs [4]error
+	var errs [5]error
 	e.ExpiresAfter, errs[0] = milliseconds("--expires", f.Expires, expiresMax)
 	e.Group, errs[1] = jobName("--group", f.Group, bounds.QueueGroupBytesMax)
 	e.Unique, errs[2] = jobName("--unique", f.Unique, bounds.QueueUniqueBytesMax)
 	e.KeepFinished, errs[3] = a.givenDuration("keep-finished", f.KeepFinished, keepMax)
+	e.DefaultKeepFinished, errs[4] = milliseconds("--default-keep-finished", f.DefaultKeepFinished, keepMax)
 	return e, cmp.Or(errs[:]...)
 }
 
@@ -110,5 +113,7 @@ func describeOptions(object map[string]any, s fitz.ScheduleInfo) string {
 	if keep := s.KeepFinished; keep != nil {
 		add(true, "keep_finished_ms", keep.Milliseconds(), "--keep-finished="+span(*keep))
 	}
+	keep := s.DefaultKeepFinished
+	add(keep > 0, "default_keep_finished_ms", keep.Milliseconds(), "--default-keep-finished="+span(keep))
 	return strings.Join(flags, " ")
 }

@@ -137,9 +137,10 @@ func TestReasonsOfFailedCommands(t *testing.T) {
 		step{line: "queue send queue://r/a/k 65"},
 		step{line: "queue send queue://r/a/k 3 --max-attempts 1"},
 		step{line: "queue work queue://r/a/k --reject-on 0 -- true", code: exitUsage, message: "--reject-on"},
+		step{line: "queue work queue://r/a/k --reject-on 3 --undecodable-on 3 -- true", code: exitUsage, message: "--undecodable-on"},
 	)
 	script := `seq 2000 >&2; echo the end >&2; exit $(cat)`
-	worker := s.start("queue work queue://r/a/k --reject-on 64,65 -- sh -c " + strings.ReplaceAll(script, " ", "~"))
+	worker := s.start("queue work queue://r/a/k --reject-on 64,65 --undecodable-on 3 -- sh -c " + strings.ReplaceAll(script, " ", "~"))
 	worker.messages.line("the end")
 	worker.messages.line("the end")
 	for _, m := range s.deadLetters(2) {

@@ -236,14 +236,14 @@ func (s *sender) sendAlone(ctx context.Context, body []byte, key string) (r fitz
 	one, err := s.queue.Submit(ctx, s.route, body, &fitz.QueueSubmitOptions{
 		Delay: e.Delay, RunAt: e.RunAt, Headers: e.Headers, MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
 		Priority: e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
-		Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment,
+		Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment, DefaultKeepFinished: e.DefaultKeepFinished,
 	})
 	if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // nothing was sent; Send fails too if an option needs job control
 		one.MessageID, err = s.queue.Send(ctx, s.route, body, &fitz.SendOptions{
 			Delay: e.Delay, RunAt: e.RunAt, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts,
 			ExpiresAfter: e.ExpiresAfter,
 			Priority:     e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
-			Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment,
+			Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment, DefaultKeepFinished: e.DefaultKeepFinished,
 		})
 	}
 	if one.Duplicate && key == "" {

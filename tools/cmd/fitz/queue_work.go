@@ -14,13 +14,14 @@ import (
 )
 
 type workCmd struct {
-	Selector    string          `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Command     []string        `arg:"" completes:"commands" help:"Command to run for each message, after --."`
-	Concurrency int             `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
-	Timeout     time.Duration   `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
-	RejectOn    []int           `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
-	Result      bool            `help:"Store the standard output of a command that succeeds as the job's result."`
-	Attachments attachmentsFlag `embed:""`
+	Selector      string          `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Command       []string        `arg:"" completes:"commands" help:"Command to run for each message, after --."`
+	Concurrency   int             `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
+	Timeout       time.Duration   `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
+	RejectOn      []int           `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+	UndecodableOn []int           `name:"undecodable-on" placeholder:"STATUS" help:"These statuses mean that the command cannot decode the body. The message is retried, so that a newer worker can take it, and without a limit of attempts becomes a dead letter after an hour."`
+	Result        bool            `help:"Store the standard output of a command that succeeds as the job's result."`
+	Attachments   attachmentsFlag `embed:""`
 }
 
 // Help is the long help text.
@@ -59,6 +60,11 @@ func (c *workCmd) Run(a *app) error {
 	for _, status := range c.RejectOn {
 		if status < 1 || status > 255 {
 			return usage("--reject-on must be an exit status from 1 to 255, not %d", status)
+		}
+	}
+	for _, status := range c.UndecodableOn {
+		if status < 1 || status > 255 || slices.Contains(c.RejectOn, status) {
+			return usage("--undecodable-on must be an exit status from 1 to 255 that is not in --reject-on, not %d", status)
 		}
 	}
 	a.environ = withoutHeaders(a.environ)
@@ -134,6 +140,9 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		return m.Reject(ctx, failed.reason())
 	}
 	w.log.result(what, "", failed, object)
+	if !failed.cancelled && slices.Contains(c.UndecodableOn, failed.status) {
+		return m.Retry(ctx, failed.reason(), &fitz.RetryOptions{Undecodable: true})
+	}
 	return errors.New(failed.reason())
 }
 

@@ -104,6 +104,7 @@ func (c *createCmd) Run(a *app) error {
 			Queue: c.Queue, Missed: fitz.ScheduleMissedPolicy(c.Missed), Single: c.Single,
 			MaxAttempts: job.MaxAttempts, ExpiresAfter: job.ExpiresAfter, Priority: job.Priority, Group: job.Group,
 			Unique: job.Unique, Replace: job.Replace, KeepFinished: job.KeepFinished,
+			DefaultKeepFinished: job.DefaultKeepFinished,
 		}
 		receipt, err := client.Schedule().Define(ctx, c.Route, expression, payload, options)
 		if fitz.CodeOf(err) == fitz.CodeConnUnsupported && c.Queue == "" { // a 0.1.0 broker has only live schedules

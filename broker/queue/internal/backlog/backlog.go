@@ -61,6 +61,7 @@ type Backlog struct {
 	holders     map[uint64]*Holder
 	progress    map[*Job]string // of reservations
 	unconfirmed map[*Job]unconfirmedRetries
+	replaced    Jobs // that have had a successor since they took their unique key
 }
 
 // New returns a backlog without queues. Its items in the wheel are timer.Tasks, but for a *Job and

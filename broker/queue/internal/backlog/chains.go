@@ -242,6 +242,9 @@ func (q *Queue) takeUniqueKey(j *Job) {
 		c := chainOf(q.ownChains().unique, name)
 		c.owners = append(c.owners, j)
 		slices.SortFunc(c.owners, func(a, b *Job) int { return cmp.Compare(a.ID, b.ID) })
+		for _, older := range c.owners[:len(c.owners)-1] {
+			q.backlog.replaced.Set(older.ID, older)
+		}
 	}
 }
 
@@ -250,6 +253,7 @@ func (j *Job) ReleaseUniqueKey() {
 	if name := j.Extras().Unique; name != "" {
 		c := j.Queue.chains.unique[name]
 		c.owners = slices.DeleteFunc(c.owners, func(owner *Job) bool { return owner == j })
+		j.Queue.backlog.replaced.Delete(j.ID)
 	}
 }
 

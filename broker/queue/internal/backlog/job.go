@@ -96,10 +96,7 @@ func (j *Job) AttemptLimit() uint32 {
 
 // KeepFinishedMs returns for how long the job's record stays.
 func (j *Job) KeepFinishedMs() int64 {
-	if x := j.Extras(); x.HasKeep {
-		return x.KeepMs
-	}
-	return int64(j.Queue.Policy().KeepFinished)
+	return outcome.KeepFinishedMs(j.Details, j.Queue.Policy())
 }
 
 // Row returns the job's row with a stored state and details.

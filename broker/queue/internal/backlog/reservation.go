@@ -183,10 +183,9 @@ func (b *Backlog) Orphan(j *Job, blame Blame) {
 
 // Decide returns what would become of a job after an event, and changes nothing.
 func (b *Backlog) Decide(j *Job, e outcome.Event) outcome.Outcome {
-	owners := j.Queue.Owners(j.Extras().Unique)
 	return outcome.Decide(outcome.Job{
 		Details: j.Details, Terms: j.terms, Kept: j.kept, Overdue: j.Expired(b.Env.Clock.Now()),
-		HasSuccessor: len(owners) > 0 && owners[len(owners)-1].ID > j.ID, Unconfirmed: b.UnconfirmedTooOften(j),
+		HasSuccessor: j.HasSuccessor(), Unconfirmed: b.UnconfirmedTooOften(j),
 	}, outcome.Effective(j.Details, j.Queue.Policy(), b.Env.Limits), e)
 }
 

@@ -14,6 +14,9 @@
 // A retry is unconfirmed if its handler returned without an error after it was cancelled, so the job
 // may have finished. A job that always does so would repeat its effects forever, and becomes a dead
 // letter after queue_unconfirmed_max such retries.
+//
+// A job that its worker cannot decode has failed like any other, because a newer worker may succeed.
+// Without a limit of attempts, it becomes a dead letter after queue_undecodable_ms of that.
 package outcome
 
 import (
@@ -56,7 +59,8 @@ func Suspect(d *rows.Details) bool { return d.Losses >= bounds.QueueSuspectLosse
 type Options struct {
 	MaxAttempts                  uint32 // the attempt whose failure makes a dead letter; 0 for none
 	FirstBackoff, LongestBackoff time.Duration
-	LenientLosses                bool // a shared loss spares the last attempt too
+	LenientLosses                bool          // a shared loss spares the last attempt too
+	UndecodableFor               time.Duration // how long a job without MaxAttempts may fail to decode
 }
 
 // Effective returns the options of a job.
@@ -65,12 +69,23 @@ func Effective(d *rows.Details, p *rows.Policy, l *bounds.Limits) Options {
 		MaxAttempts: AttemptLimit(d, p, l), LenientLosses: l.QueueLenientLosses != 0,
 		FirstBackoff:   domain.Ms(cmp.Or(int64(p.FirstBackoff), l.QueueBackoffFirstMs)),
 		LongestBackoff: domain.Ms(cmp.Or(int64(p.LongestBackoff), max(l.QueueBackoffMaxMs, int64(p.FirstBackoff)))),
+		UndecodableFor: domain.Ms(l.QueueUndecodableMs),
 	}
 }
 
 // AttemptLimit returns only MaxAttempts of Effective, which each delivery needs.
 func AttemptLimit(d *rows.Details, p *rows.Policy, l *bounds.Limits) uint32 {
 	return cmp.Or(d.MaxAttempts, p.MaxAttempts, uint32(min(l.QueueAttemptsMax, math.MaxUint32)))
+}
+
+// KeepFinishedMs returns for how long a job's record stays: its own time, else its policy's, else the
+// default that it was sent with.
+func KeepFinishedMs(d *rows.Details, p *rows.Policy) int64 {
+	x := d.Extras()
+	if x.HasKeep && !x.KeepIsDefault {
+		return x.KeepMs
+	}
+	return cmp.Or(int64(p.KeepFinished), x.KeepMs)
 }
 
 // OnLastAttempt reports whether another used attempt makes a job a dead letter.
@@ -82,6 +97,7 @@ type Kind uint8
 const (
 	Released           Kind = iota // its reservation ends as if it had not been made
 	Retried                        // its handler has failed
+	Undecodable                    // its worker cannot decode it
 	Rejected                       // its handler has failed for good
 	Snoozed                        // its handler wants it later
 	SessionEnded                   // under its reservation
@@ -99,7 +115,8 @@ type Event struct {
 	Reason   string // from the worker
 	NoRoom   bool   // for the reason; workers must be able to go on in full storage (ST-06)
 	Delay    time.Duration
-	HasDelay bool // otherwise a retry backs off
+	HasDelay bool      // otherwise a retry backs off
+	At       time.Time // of Undecodable, by the broker's clock
 }
 
 // Why a job is dead, in the log and the metric.
@@ -109,6 +126,7 @@ const (
 	DeadOfExpiry      = "expired"
 	DeadOfCorruption  = "corrupt"
 	DeadOfUnconfirmed = "unconfirmed"
+	DeadOfUndecodable = "undecodable"
 )
 
 // Outcome is what becomes of a job. Unless it says otherwise, the job is ready at its old position.
@@ -130,10 +148,7 @@ func Decide(j Job, o Options, e Event) Outcome {
 		x.Details = new(*j.Details)
 	}
 	switch e.Kind {
-	case Retried, Rejected, Snoozed:
-		if e.Kind != Rejected && j.HasSuccessor {
-			return Outcome{Cancel: true}
-		}
+	case Retried, Undecodable, Rejected, Snoozed:
 		x.settle(o, e)
 	case SessionEnded, ReservationExpired:
 		x.lose(j, o, e)
@@ -147,6 +162,8 @@ func Decide(j Job, o Options, e Event) Outcome {
 		x.Requeue, x.Delay, x.Jitter = true, domain.Ms(bounds.QueueSuspectDelayMs), true
 	}
 	switch {
+	case j.HasSuccessor && e.Kind != Corrupt: // an operator must learn of corruption
+		return Outcome{Cancel: true, Lost: x.Lost}
 	case x.DeadOf != "":
 	case e.Kind == LifetimeEnded, j.Overdue && e.Kind != Unconfirmed:
 		x.Requeue, x.Delay, x.Jitter = false, 0, false
@@ -159,6 +176,7 @@ func Decide(j Job, o Options, e Event) Outcome {
 
 // settle handles a retry, reject or snooze.
 func (x *Outcome) settle(o Options, e Event) {
+	undecodableFor := x.noteDecoding(e)
 	if e.Kind == Snoozed {
 		x.Requeue, x.Delay = true, e.Delay
 		return
@@ -174,11 +192,28 @@ func (x *Outcome) settle(o Options, e Event) {
 		x.DeadOf = DeadOfRejection
 	case last:
 		x.DeadOf = DeadOfAttempts
+	case e.Kind == Undecodable && o.MaxAttempts == 0 && undecodableFor >= o.UndecodableFor:
+		x.DeadOf = DeadOfUndecodable
 	case e.HasDelay:
 		x.Requeue, x.Delay = true, e.Delay
 	default:
 		x.backOff(o)
 	}
+}
+
+// noteDecoding records since when a job does not decode, and returns how long that has lasted. Any
+// other outcome of a handler shows that it decodes. A clock that steps back starts the time again.
+func (x *Outcome) noteDecoding(e Event) (lasted time.Duration) {
+	extras := *x.Details.Extras()
+	if e.Kind == Undecodable {
+		now := uint32(min(max(e.At.Unix(), 1), math.MaxUint32))
+		extras.Undecodable = min(cmp.Or(extras.Undecodable, now), now)
+		lasted = time.Duration(now-extras.Undecodable) * time.Second
+	} else {
+		extras.Undecodable = 0
+	}
+	x.Details.SetExtras(extras)
+	return lasted
 }
 
 // lose handles a reservation that its holder has not ended.

@@ -13,23 +13,31 @@ import (
 func TestEveryEndOfAnAttempt(t *testing.T) {
 	type d = rows.Details
 	const s, settles, suspect = time.Second, EndsWithSettle, bounds.QueueSuspectLosses
-	options := Options{MaxAttempts: 6, FirstBackoff: s, LongestBackoff: 5 * s}
+	options := Options{MaxAttempts: 6, FirstBackoff: s, LongestBackoff: 5 * s, UndecodableFor: time.Hour}
 	backoff := func(delay time.Duration) Outcome { return Outcome{Requeue: true, Delay: delay, Jitter: true} }
 	dead := func(of string) Outcome { return Outcome{DeadOf: of} }
 	lost, lostLast := Outcome{Lost: true}, Outcome{Lost: true, DeadOf: DeadOfAttempts}
 	ended := func(attempts uint32, losses uint8) d {
 		return d{Attempts: attempts, Losses: losses, Cause: rows.SessionEnded}
 	}
+	at := func(secs int64) Event { return Event{Kind: Undecodable, At: time.Unix(secs, 0)} }
+	since := func(secs, attempts uint32) d {
+		x := d{Attempts: attempts}
+		x.SetExtras(rows.Extras{Undecodable: secs})
+		return x
+	}
 	cases := []struct {
-		name    string
-		before  d
-		job     Job
-		lenient bool
-		event   Event
-		want    Outcome
-		after   d
+		name      string
+		before    d
+		job       Job
+		lenient   bool
+		unlimited bool
+		event     Event
+		want      Outcome
+		after     d
 	}{
-		{name: "a release changes nothing", before: d{Attempts: 5}, job: Job{HasSuccessor: true}, after: d{Attempts: 5}},
+		{name: "a release changes nothing", before: d{Attempts: 5}, after: d{Attempts: 5}},
+		{name: "a release with a successor", job: Job{HasSuccessor: true}, want: Outcome{Cancel: true}},
 		{name: "a release after the lifetime", job: Job{Overdue: true}, want: dead(DeadOfExpiry), after: d{Cause: rows.LifetimeEnded}},
 		{
 			name: "a retry backs off", event: Event{Kind: Retried, Reason: "why"},
@@ -49,9 +57,24 @@ func TestEveryEndOfAnAttempt(t *testing.T) {
 		},
 		{name: "a retry with a successor", job: Job{HasSuccessor: true}, event: Event{Kind: Retried}, want: Outcome{Cancel: true}},
 		{name: "a snooze with a successor", job: Job{HasSuccessor: true}, event: Event{Kind: Snoozed}, want: Outcome{Cancel: true}},
+		{name: "a reject with a successor", job: Job{HasSuccessor: true}, event: Event{Kind: Rejected}, want: Outcome{Cancel: true}},
+		{
+			name: "a last loss with a successor", before: d{Attempts: 5}, job: Job{HasSuccessor: true},
+			event: Event{Kind: SessionEnded}, want: Outcome{Cancel: true, Lost: true},
+		},
+		{
+			name: "corruption with a successor", job: Job{HasSuccessor: true}, event: Event{Kind: Corrupt},
+			want: dead(DeadOfCorruption), after: d{Cause: rows.Unreadable},
+		},
+		{name: "an undecodable job backs off", event: at(100), want: backoff(s), after: since(100, 1)},
+		{name: "within its hour", before: since(100, 1), unlimited: true, event: at(3699), want: backoff(2 * s), after: since(100, 2)},
+		{name: "after its hour", before: since(100, 1), unlimited: true, event: at(3700), want: dead(DeadOfUndecodable), after: since(100, 2)},
+		{name: "a limit replaces the hour", before: since(100, 1), event: at(3700), want: backoff(2 * s), after: since(100, 2)},
+		{name: "the clock steps back", before: since(100, 1), unlimited: true, event: at(50), want: backoff(2 * s), after: since(50, 2)},
+		{name: "it has decoded", before: since(100, 1), event: Event{Kind: Retried}, want: backoff(2 * s), after: d{Attempts: 2}},
 		{name: "a snooze uses no attempt", event: Event{Kind: Snoozed, Delay: s}, want: Outcome{Requeue: true, Delay: s}},
 		{
-			name: "a reject is final", job: Job{HasSuccessor: true, Overdue: true}, event: Event{Kind: Rejected},
+			name: "a reject is final", job: Job{Overdue: true}, event: Event{Kind: Rejected},
 			want: dead(DeadOfRejection), after: d{Attempts: 1},
 		},
 		{
@@ -112,10 +135,18 @@ func TestEveryEndOfAnAttempt(t *testing.T) {
 	for _, c := range cases {
 		covered[c.event.Kind] = true
 		before := c.before
+		options := options
+		if c.unlimited {
+			options.MaxAttempts = 0
+		}
 		c.job.Details, options.LenientLosses = &before, c.lenient
 		got := Decide(c.job, options, c.event)
 		after := *cmp.Or(got.Details, &d{})
 		got.Details = nil
+		if *after.Extras() == *c.after.Extras() { // they are compared by address
+			after.SetExtras(rows.Extras{})
+			c.after.SetExtras(rows.Extras{})
+		}
 		if got != c.want || after != c.after {
 			t.Errorf("%s:\n got %+v with %+v\nwant %+v with %+v", c.name, got, after, c.want, c.after)
 		}
@@ -132,9 +163,9 @@ func TestJobPrecedesPolicyPrecedesBroker(t *testing.T) {
 	limits := &bounds.Limits{QueueAttemptsMax: 9, QueueBackoffFirstMs: 1000, QueueBackoffMaxMs: 2000}
 	policy := &rows.Policy{QueuePolicy: wire.QueuePolicy{MaxAttempts: 4, FirstBackoff: 3000}}
 	for want, got := range map[Options]Options{
-		{9, time.Second, 2 * time.Second, false}:     Effective(&rows.Details{}, &rows.Policy{}, limits),
-		{4, 3 * time.Second, 3 * time.Second, false}: Effective(&rows.Details{}, policy, limits),
-		{2, 3 * time.Second, 3 * time.Second, false}: Effective(&rows.Details{MaxAttempts: 2}, policy, limits),
+		{9, time.Second, 2 * time.Second, false, 0}:     Effective(&rows.Details{}, &rows.Policy{}, limits),
+		{4, 3 * time.Second, 3 * time.Second, false, 0}: Effective(&rows.Details{}, policy, limits),
+		{2, 3 * time.Second, 3 * time.Second, false, 0}: Effective(&rows.Details{MaxAttempts: 2}, policy, limits),
 	} {
 		if got != want {
 			t.Errorf("got %+v, want %+v", got, want)

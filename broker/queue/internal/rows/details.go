@@ -38,6 +38,8 @@ type Extras struct {
 	Group, Unique string
 	KeepMs        int64  // how long its record stays, if HasKeep
 	HasKeep       bool   // otherwise the policy decides
+	KeepIsDefault bool   // a policy with keep_finished precedes KeepMs
+	Undecodable   uint32 // Unix time in seconds since which no worker could decode it, or 0
 	DeadMs        int64  // Unix time of its death, or 0 if that is unknown
 	Turn          uint64 // orders jobs with the same position; it is not stored
 }
@@ -81,7 +83,8 @@ func (d *Details) Chained() bool {
 // Extended reports whether a row needs format 7 for these details.
 func (d *Details) Extended() bool {
 	x := d.Extras()
-	return d.Priority != 0 || d.DelayMs%1000 != 0 || d.LifetimeMs%1000 != 0 || d.Chained() || x.HasKeep || x.DeadMs != 0
+	return d.Priority != 0 || d.DelayMs%1000 != 0 || d.LifetimeMs%1000 != 0 || d.Chained() || x.HasKeep || x.DeadMs != 0 ||
+		x.Undecodable != 0
 }
 
 // Payload returns what a worker must take to be given the job.

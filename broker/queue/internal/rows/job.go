@@ -134,12 +134,17 @@ const priorityOffset = bounds.QueuePriorityMax
 func storedPriority(priority int8) uint64 { return uint64(int(priority) + priorityOffset) }
 
 // appendExtension adds the milliseconds of delay and lifetime, the priority, keep_finished plus 1
-// or else 0, the time of death, 1 for a stub, and the names.
+// or else 0, the time of death, 1 for a stub, and the names. From format 10 on, two numbers follow
+// unless both are 0: 1 if keep_finished is a default, and the time since which the job is undecodable.
 func (j *Job) appendExtension(row []byte) []byte {
 	x := j.Extras()
 	row = store.AppendNumbers(row, uint64(j.DelayMs%1000), uint64(j.LifetimeMs%1000), storedPriority(j.Priority),
 		uint64(x.KeepMs)+flag(x.HasKeep), uint64(x.DeadMs), flag(j.Stub))
-	return appendNames(row, x.Group, x.Unique)
+	row = appendNames(row, x.Group, x.Unique)
+	if x.KeepIsDefault || x.Undecodable != 0 {
+		row = store.AppendNumbers(row, flag(x.KeepIsDefault), uint64(x.Undecodable))
+	}
+	return row
 }
 
 // readExtension undoes appendExtension.
@@ -149,6 +154,12 @@ func readExtension(rest []byte, d *Details) (isStub, ok bool) {
 	rest, ok = store.ReadNumbers(rest, &delay, &lifetime, &priority, &keep, &deadMs, &stub)
 	if ok {
 		x.Group, x.Unique, rest, ok = cutNames(rest)
+	}
+	if ok && len(rest) > 0 {
+		var isDefault, undecodable uint64
+		rest, ok = store.ReadNumbers(rest, &isDefault, &undecodable)
+		x.KeepIsDefault, x.Undecodable = isDefault == 1, uint32(undecodable)
+		ok = ok && isDefault <= min(keep, 1) && undecodable <= math.MaxUint32 && isDefault+undecodable > 0
 	}
 	x.KeepMs, x.HasKeep, x.DeadMs = int64(max(keep, 1)-1), keep > 0, int64(deadMs)
 	d.DelayMs, d.LifetimeMs = d.DelayMs+int64(delay), d.LifetimeMs+int64(lifetime)

@@ -21,10 +21,12 @@ type handle[T any] struct {
 	client *fitz.Client
 	route  string
 	codec  Codec[T]
+
+	rejectsUndecodable bool // a job that does not decode becomes a dead letter at once
 }
 
 func newHandle[T any](client *fitz.Client, route string) handle[T] {
-	return handle[T]{client, route, JSON[T]{}}
+	return handle[T]{client: client, route: route, codec: JSON[T]{}}
 }
 
 // Route returns the route or selector that the handle was made with.

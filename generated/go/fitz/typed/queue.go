@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -13,8 +14,9 @@ import (
 
 // Handler is fitz.QueueHandler with the decoded job.
 //
-// A job that does not decode never reaches the handler. It becomes a dead letter whose reason names the field, and is
-// logged like a handler's failure.
+// A job that does not decode never reaches the handler. It is logged and retried like a handler's failure, with a
+// reason that names the field, so that a newer worker can take it. Without a limit of attempts it becomes a dead letter
+// after an hour of that (queue_undecodable_ms).
 type Handler[T any] func(ctx context.Context, job T, message *fitz.QueueMessage) error
 
 // Queue is a queue of jobs of the type T. For jobs that have a result, use ResultQueue.
@@ -30,11 +32,19 @@ func (q *Queue[T]) WithCodec(codec Codec[T]) *Queue[T] {
 	return &Queue[T]{sender[T]{handle: q.with(codec)}}
 }
 
+// WithRejectUndecodable returns a copy of the handle whose consumers make a dead letter of a job that does not decode
+// at once, instead of leaving it to a newer worker.
+func (q *Queue[T]) WithRejectUndecodable() *Queue[T] {
+	rejecting := *q
+	rejecting.rejectsUndecodable = true
+	return &rejecting
+}
+
 // Consume starts a consumer, as fitz.QueueClient.Consume does.
 func (q *Queue[T]) Consume(
 	ctx context.Context, handler Handler[T], o *fitz.ConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
-	return q.client.Queue().Consume(ctx, q.route, handler.untyped(q.codec), o)
+	return q.client.Queue().Consume(ctx, q.route, handler.untyped(q.handle), o)
 }
 
 // Get returns a job's record.
@@ -51,28 +61,54 @@ func (q *Queue[T]) Wait(
 }
 
 // untyped returns the handler that decodes for h. It keeps nil, which Consume rejects.
-func (h Handler[T]) untyped(codec Codec[T]) fitz.QueueHandler {
+func (h Handler[T]) untyped(of handle[T]) fitz.QueueHandler {
 	if h == nil {
 		return nil
 	}
 	return func(ctx context.Context, m *fitz.QueueMessage) error {
-		job, err := codec.Decode(m.Body)
-		if err != nil {
-			return reject(ctx, m, subject{op: fitz.OpQueueProcess, route: m.Route}.invalid(err))
+		job, err := of.codec.Decode(m.Body)
+		if err == nil {
+			return h(ctx, job, m)
 		}
-		return h(ctx, job, m)
+		cause := subject{op: fitz.OpQueueProcess, route: m.Route}.invalid(err)
+		if of.rejectsUndecodable {
+			return reject(ctx, m, cause)
+		}
+		return errors.Join(cause, m.Retry(ctx, reasonOf(cause), &fitz.RetryOptions{Undecodable: true}))
 	}
 }
 
 // reject makes a job a dead letter. The handler returns the error, which the consumer logs without a second outcome.
 func reject(ctx context.Context, m *fitz.QueueMessage, cause *fitz.Error) error {
-	return errors.Join(cause, m.Reject(ctx, string(cause.Code)+": "+cause.Text))
+	return errors.Join(cause, m.Reject(ctx, reasonOf(cause)))
 }
+
+func reasonOf(cause *fitz.Error) string { return string(cause.Code) + ": " + cause.Text }
 
 // sender is the part of a queue's handle that sends.
 type sender[T any] struct {
 	handle[T]
-	keep *time.Duration // the default of KeepFinished, or nil
+	keep time.Duration // the DefaultKeepFinished of a job without one, or 0
+}
+
+// keeper gives a job the handle's default for keeping its record, through the job's two options.
+type keeper func(own **time.Duration, byDefault *time.Duration)
+
+// keeping calls send with a keeper. A broker without the capability job_endings knows no default, and the first call
+// sends it nothing. The second then makes the default the job's own time, so that its result is kept at all.
+func keeping[R any](keep time.Duration, send func(keeper) (R, error)) (R, error) {
+	usesDefault := false
+	reply, err := send(func(own **time.Duration, byDefault *time.Duration) {
+		if *own == nil && keep > 0 {
+			*byDefault, usesDefault = cmp.Or(*byDefault, keep), true
+		}
+	})
+	if !usesDefault || fitz.CodeOf(err) != fitz.CodeConnUnsupported || fitz.OutcomeOf(err) != fitz.OutcomeRejected {
+		return reply, err
+	}
+	return send(func(own **time.Duration, byDefault *time.Duration) {
+		*own, *byDefault = cmp.Or(*own, new(cmp.Or(*byDefault, keep))), 0
+	})
 }
 
 // Encode returns the body of a job, for a commit or an outbox.
@@ -86,9 +122,11 @@ func (s sender[T]) Send(ctx context.Context, job T, o *fitz.SendOptions) (uint64
 	if err != nil {
 		return 0, err
 	}
-	options := *cmp.Or(o, &fitz.SendOptions{})
-	options.KeepFinished = cmp.Or(options.KeepFinished, s.keep)
-	return s.client.Queue().Send(ctx, s.route, body, &options)
+	return keeping(s.keep, func(keep keeper) (uint64, error) {
+		options := *cmp.Or(o, &fitz.SendOptions{})
+		keep(&options.KeepFinished, &options.DefaultKeepFinished)
+		return s.client.Queue().Send(ctx, s.route, body, &options)
+	})
 }
 
 // Submit is Send with the reply of fitz.QueueClient.Submit, which says whether the job was stored.
@@ -97,9 +135,11 @@ func (s sender[T]) Submit(ctx context.Context, job T, o *fitz.QueueSubmitOptions
 	if err != nil {
 		return fitz.QueueSubmission{}, err
 	}
-	options := *cmp.Or(o, &fitz.QueueSubmitOptions{})
-	options.KeepFinished = cmp.Or(options.KeepFinished, s.keep)
-	return s.client.Queue().Submit(ctx, s.route, body, &options)
+	return keeping(s.keep, func(keep keeper) (fitz.QueueSubmission, error) {
+		options := *cmp.Or(o, &fitz.QueueSubmitOptions{})
+		keep(&options.KeepFinished, &options.DefaultKeepFinished)
+		return s.client.Queue().Submit(ctx, s.route, body, &options)
+	})
 }
 
 // SendMany stores jobs, all or none, and returns once they are durable.
@@ -126,8 +166,13 @@ func (s sender[T]) SendEntries(
 		if entry.Body, err = s.encodeEntry(fitz.OpQueueSendMany, i, entry.Value, entry.Body); err != nil {
 			return fitz.QueueReceipt{}, err
 		}
-		entry.KeepFinished = cmp.Or(entry.KeepFinished, s.keep)
 		encoded[i] = entry.QueueEntry
 	}
-	return s.client.Queue().SendMany(ctx, s.route, encoded, o)
+	return keeping(s.keep, func(keep keeper) (fitz.QueueReceipt, error) {
+		kept := slices.Clone(encoded)
+		for i := range kept {
+			keep(&kept[i].KeepFinished, &kept[i].DefaultKeepFinished)
+		}
+		return s.client.Queue().SendMany(ctx, s.route, kept, o)
+	})
 }

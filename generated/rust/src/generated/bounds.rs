@@ -566,6 +566,9 @@ pub const QUEUE_ATTEMPTS_MAX: u64 = 0;
 /// Unconfirmed retries, per message.
 pub const QUEUE_UNCONFIRMED_MAX: u64 = 3;
 
+/// Ms, per job without a limit of attempts that its workers cannot decode.
+pub const QUEUE_UNDECODABLE_MS: u64 = 3600000;
+
 /// 0 for off, 1 for on, per loss on a message's last attempt.
 pub const QUEUE_LENIENT_LOSSES: u64 = 0;
 

@@ -77,6 +77,7 @@ async fn method_queue_send(client: &crate::Client, v: &NamedValue) -> Result<Nam
     let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
     let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("default_keep_finished") { Some(x) => out.default_keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
     Ok(NamedValue::text(r))
 }
@@ -97,6 +98,7 @@ async fn method_queue_submit(client: &crate::Client, v: &NamedValue) -> Result<N
     let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
     let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("default_keep_finished") { Some(x) => out.default_keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     client.queue().submit(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_submission)
 }
 
@@ -296,6 +298,7 @@ async fn method_schedule_define(client: &crate::Client, v: &NamedValue) -> Resul
     let out = match v.get("unique") { Some(x) => out.unique(x.parse::<String>()?), None => out };
     let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
     let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("default_keep_finished") { Some(x) => out.default_keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     client.schedule().define(v.field("route")?.parse::<String>()?, v.field("cron")?.parse::<String>()?, v.field("payload")?.parse::<String>()?.into_bytes(), out).await.map(show_schedule_receipt)
 }
 
@@ -360,6 +363,7 @@ pub(crate) fn set_queue_entry(out: crate::QueueEntry, v: &NamedValue) -> Result<
     let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
     let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("default_keep_finished") { Some(x) => out.default_keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     Ok(out)
 }
 
@@ -662,5 +666,6 @@ fn show_schedule_info(r: crate::ScheduleInfo) -> NamedValue {
         ("unique", NamedValue::text(r.unique)),
         ("replace", NamedValue::text(r.replace)),
         ("keep_finished", r.keep_finished.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
+        ("default_keep_finished", NamedValue::text(r.default_keep_finished.as_millis())),
     ])
 }

@@ -238,6 +238,33 @@ impl Record for CommitPartJobControl {
     }
 }
 
+/// The fields of one part that need job_endings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommitPartJobEndings {
+    /// The item, from 0.
+    pub index: u32,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for CommitPartJobEndings {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.default_keep_finished.is_some());
+        if let Some(v) = &self.default_keep_finished {
+            w.field("default_keep_finished", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let default_keep_finished = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
+        Ok(Self { index, default_keep_finished, _extensible: () })
+    }
+}
+
 /// Set the value of a key. The result is its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartPut {
@@ -447,6 +474,9 @@ pub struct CommitPartSend {
     pub delay_fraction: Option<u32>,
     /// Added to expires_after; in milliseconds, 1 to 999.
     pub expires_after_fraction: Option<u32>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
     pub _extensible: (),
 }
 
@@ -479,7 +509,7 @@ impl Record for CommitPartSend {
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| CommitHeader::read(r))?) } else { None };
         let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         let expires_after = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
-        Ok(Self { route, body, delay, headers, max_attempts, expires_after, priority: None, group: None, unique: None, replace: None, keep_finished: None, run_at: None, delay_fraction: None, expires_after_fraction: None, _extensible: () })
+        Ok(Self { route, body, delay, headers, max_attempts, expires_after, priority: None, group: None, unique: None, replace: None, keep_finished: None, run_at: None, delay_fraction: None, expires_after_fraction: None, default_keep_finished: None, _extensible: () })
     }
 }
 
@@ -636,6 +666,9 @@ impl Record for CommitPart {
         if let Some(v) = CommitPartStreamControl::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = CommitPartJobEndings::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -759,35 +792,42 @@ impl Record for CommitApplyRequest {
     fn write(&self, w: &mut Writer) {
         let carrier_parts_job_control = CommitPartJobControl::carrier(&self.parts);
         let carrier_parts_stream_control = CommitPartStreamControl::carrier(&self.parts);
+        let carrier_parts_job_endings = CommitPartJobEndings::carrier(&self.parts);
         w.list_field("parts", "commit_parts_max", "record_value_max").list(Ends::Count(32), &self.parts, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.fence.is_some());
         if let Some(v) = &self.fence {
             v.write(w);
         }
         w.field("wait", "writer_wait_ms_max").u32(self.wait);
-        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
+        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
+        if self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() {
             w.flag(self.upload.is_some());
         }
         if let Some(v) = &self.upload {
             w.array(v);
         }
-        if carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
+        if carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() {
             w.flag(carrier_parts_job_control.is_some());
         }
         if let Some(v) = &carrier_parts_job_control {
             w.list_field("parts_job_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_parts_stream_control.is_some() {
+        if carrier_parts_stream_control.is_some() || carrier_parts_job_endings.is_some() {
             w.flag(carrier_parts_stream_control.is_some());
         }
         if let Some(v) = &carrier_parts_stream_control {
             w.list_field("parts_stream_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_parts_job_endings.is_some() {
+            w.flag(carrier_parts_job_endings.is_some());
+        }
+        if let Some(v) = &carrier_parts_job_endings {
+            w.list_field("parts_job_endings", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -802,6 +842,9 @@ impl Record for CommitApplyRequest {
         }
         if r.more() && r.flag()? {
             r.carrier(&mut parts, |r| r.list(Ends::Count(32), 5, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartStreamControl::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut parts, |r| r.list(Ends::Count(32), 5, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartJobEndings::read(r)))?;
         }
         Ok(Self { parts, fence, wait, files, upload, _extensible: () })
     }
@@ -998,6 +1041,61 @@ impl Later for CommitPartStreamControl {
     }
 }
 
+impl Later for CommitPartJobEndings {
+    type Item = CommitPart;
+
+    fn of(index: u32, item: &CommitPart) -> Option<Self> {
+        match item {
+            CommitPart::Put(_) => None,
+            CommitPart::Insert(_) => None,
+            CommitPart::Remove(_) => None,
+            CommitPart::Check(_) => None,
+            CommitPart::Append(_) => None,
+            CommitPart::Send(v) => (v.default_keep_finished.is_some()).then(|| Self {
+                index,
+                default_keep_finished: v.default_keep_finished.clone(),
+                ..Self::default()
+            }),
+            CommitPart::Complete(_) => None,
+            CommitPart::Increment(_) => None,
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut CommitPart) -> bool {
+        match item {
+            CommitPart::Put(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Insert(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Remove(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Check(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Append(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Send(v) => {
+                v.default_keep_finished = self.default_keep_finished;
+                true
+            }
+            CommitPart::Complete(_) => {
+                self.default_keep_finished.is_none()
+            }
+            CommitPart::Increment(_) => {
+                self.default_keep_finished.is_none()
+            }
+        }
+    }
+}
+
 impl crate::transfer::bodies::File for CommitFile {
     fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
         Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
@@ -1041,6 +1139,7 @@ impl Request for CommitApplyRequest {
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.run_at.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.delay_fraction.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.expires_after_fraction.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.default_keep_finished.is_some())) { super::session::capability::JOB_ENDINGS } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.token.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.result.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Increment(_))) { super::session::capability::KV_CONTROL } else { 0 })

@@ -105,13 +105,18 @@ pub struct QueueEntry {
     /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
     /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     pub run_at: Option<std::time::SystemTime>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    pub default_keep_finished: std::time::Duration,
 }
 
 impl QueueEntry {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(body: impl Into<Vec<u8>>) -> Self {
-        Self { body: body.into(), delay: Default::default(), headers: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default(), run_at: Default::default() }
+        Self { body: body.into(), delay: Default::default(), headers: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default(), run_at: Default::default(), default_keep_finished: Default::default() }
     }
 
     /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
@@ -201,6 +206,16 @@ impl QueueEntry {
         self.run_at = Some(run_at);
         self
     }
+
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    #[must_use]
+    pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
+        self.default_keep_finished = default_keep_finished;
+        self
+    }
 }
 
 pub(crate) fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEntry, Error> {
@@ -218,6 +233,7 @@ pub(crate) fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEnt
         replace: crate::core::method::unless_zero(v.replace),
         keep_finished: match v.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
         run_at: match v.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
+        default_keep_finished: crate::core::method::unless_zero(crate::core::options::units::<u64>("default_keep_finished", v.default_keep_finished, 1)?),
         _extensible: (),
     })
 }
@@ -1136,13 +1152,18 @@ pub struct ScheduleInfo {
     /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
     /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     pub keep_finished: Option<std::time::Duration>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    pub default_keep_finished: std::time::Duration,
 }
 
 impl ScheduleInfo {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(route: impl Into<String>, cron: impl Into<String>, payload: impl Into<Vec<u8>>, time_zone: impl Into<String>, single: bool, misses: u64, next_at: std::time::SystemTime) -> Self {
-        Self { route: route.into(), cron: cron.into(), payload: payload.into(), time_zone: time_zone.into(), single: single, misses: misses, next_at: next_at, queue: Default::default(), missed: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default() }
+        Self { route: route.into(), cron: cron.into(), payload: payload.into(), time_zone: time_zone.into(), single: single, misses: misses, next_at: next_at, queue: Default::default(), missed: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default(), default_keep_finished: Default::default() }
     }
 
     /// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
@@ -1221,6 +1242,16 @@ impl ScheduleInfo {
         self.keep_finished = Some(keep_finished);
         self
     }
+
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    #[must_use]
+    pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
+        self.default_keep_finished = default_keep_finished;
+        self
+    }
 }
 
 pub(crate) fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
@@ -1241,6 +1272,7 @@ pub(crate) fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> Schedule
         unique: r.unique.unwrap_or_default(),
         replace: r.replace.unwrap_or_default(),
         keep_finished: r.keep_finished.map(|one| crate::core::options::time(one, 1)),
+        default_keep_finished: r.default_keep_finished.map(|one| crate::core::options::time(one, 1)).unwrap_or_default(),
     }
 }
 
@@ -1349,6 +1381,7 @@ pub struct SendOptions {
     pub(crate) replace: bool,
     pub(crate) keep_finished: Option<std::time::Duration>,
     pub(crate) run_at: Option<std::time::SystemTime>,
+    pub(crate) default_keep_finished: std::time::Duration,
     attachment: Option<crate::Attachment>,
 }
 
@@ -1478,6 +1511,16 @@ impl SendOptions {
         self
     }
 
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    #[must_use]
+    pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
+        self.default_keep_finished = default_keep_finished;
+        self
+    }
+
     /// An attachment that an upload has returned, or that was received. The default is none.
     #[must_use]
     pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {
@@ -1521,6 +1564,7 @@ impl crate::QueueClient {
                 replace: crate::core::method::unless_zero(options.replace),
                 keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
                 run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
+                default_keep_finished: crate::core::method::unless_zero(crate::core::options::units::<u64>("default_keep_finished", options.default_keep_finished, 1)?),
                 files: crate::transfer::bodies::attached(options.attachment),
                 ..Default::default()
             })
@@ -1547,6 +1591,7 @@ pub struct QueueSubmitOptions {
     pub(crate) replace: bool,
     pub(crate) keep_finished: Option<std::time::Duration>,
     pub(crate) run_at: Option<std::time::SystemTime>,
+    pub(crate) default_keep_finished: std::time::Duration,
     attachment: Option<crate::Attachment>,
 }
 
@@ -1676,6 +1721,16 @@ impl QueueSubmitOptions {
         self
     }
 
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    #[must_use]
+    pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
+        self.default_keep_finished = default_keep_finished;
+        self
+    }
+
     /// An attachment that an upload has returned, or that was received. The default is none.
     #[must_use]
     pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {
@@ -1719,6 +1774,7 @@ impl crate::QueueClient {
                 replace: crate::core::method::unless_zero(options.replace),
                 keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
                 run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
+                default_keep_finished: crate::core::method::unless_zero(crate::core::options::units::<u64>("default_keep_finished", options.default_keep_finished, 1)?),
                 files: crate::transfer::bodies::attached(options.attachment),
                 ..Default::default()
             })
@@ -2983,6 +3039,7 @@ pub struct DefineOptions {
     pub(crate) unique: String,
     pub(crate) replace: bool,
     pub(crate) keep_finished: Option<std::time::Duration>,
+    pub(crate) default_keep_finished: std::time::Duration,
 }
 
 impl DefineOptions {
@@ -3080,6 +3137,16 @@ impl DefineOptions {
         self.keep_finished = Some(keep_finished);
         self
     }
+
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    #[must_use]
+    pub fn default_keep_finished(mut self, default_keep_finished: std::time::Duration) -> Self {
+        self.default_keep_finished = default_keep_finished;
+        self
+    }
 }
 
 impl crate::ScheduleClient {
@@ -3120,6 +3187,7 @@ impl crate::ScheduleClient {
                 unique: crate::core::method::unless_zero(options.unique),
                 replace: crate::core::method::unless_zero(options.replace),
                 keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
+                default_keep_finished: crate::core::method::unless_zero(crate::core::options::units::<u64>("default_keep_finished", options.default_keep_finished, 1)?),
                 ..Default::default()
             })
         });
@@ -3173,6 +3241,7 @@ pub(crate) fn send_part(entry: super::queue::QueueEntry) -> super::commit::Commi
         run_at: entry.run_at,
         delay_fraction: entry.delay_fraction,
         expires_after_fraction: entry.expires_after_fraction,
+        default_keep_finished: entry.default_keep_finished,
         ..Default::default()
     }
 }

@@ -333,6 +333,9 @@ pub struct QueueEntry {
     pub delay_fraction: Option<u32>,
     /// Added to expires_after; in milliseconds, 1 to 999.
     pub expires_after_fraction: Option<u32>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
     pub _extensible: (),
 }
 
@@ -361,6 +364,9 @@ impl Record for QueueEntry {
         if let Some(v) = QueueEntryJobControl::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueEntryJobEndings::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -369,7 +375,7 @@ impl Record for QueueEntry {
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| QueueHeader::read(r))?) } else { None };
         let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         let expires_after = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX.into())?) } else { None };
-        Ok(Self { body, delay, headers, max_attempts, expires_after, priority: None, group: None, unique: None, replace: None, keep_finished: None, run_at: None, delay_fraction: None, expires_after_fraction: None, _extensible: () })
+        Ok(Self { body, delay, headers, max_attempts, expires_after, priority: None, group: None, unique: None, replace: None, keep_finished: None, run_at: None, delay_fraction: None, expires_after_fraction: None, default_keep_finished: None, _extensible: () })
     }
 }
 
@@ -466,6 +472,9 @@ pub struct QueueSettlement {
     pub result: Option<Vec<u8>>,
     /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
     pub unstarted: Option<bool>,
+    /// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    /// queue_undecodable_ms of such retries.
+    pub undecodable: Option<bool>,
     pub _extensible: (),
 }
 
@@ -501,7 +510,7 @@ impl Record for QueueSettlement {
         let outcome = r.known()?;
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, _extensible: () })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, _extensible: () })
     }
 }
 
@@ -907,6 +916,33 @@ impl Record for QueueEntryJobControl {
     }
 }
 
+/// The fields of one entry that need job_endings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueEntryJobEndings {
+    /// The item, from 0.
+    pub index: u32,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for QueueEntryJobEndings {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.default_keep_finished.is_some());
+        if let Some(v) = &self.default_keep_finished {
+            w.field("default_keep_finished", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let default_keep_finished = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
+        Ok(Self { index, default_keep_finished, _extensible: () })
+    }
+}
+
 /// The fields of one delivery that need job_control.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueDeliveryJobControl {
@@ -993,6 +1029,9 @@ pub struct QueueSettlementJobEndings {
     pub index: u32,
     /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
     pub unstarted: Option<bool>,
+    /// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    /// queue_undecodable_ms of such retries.
+    pub undecodable: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1003,12 +1042,17 @@ impl Record for QueueSettlementJobEndings {
         if let Some(v) = &self.unstarted {
             w.flag(*v);
         }
+        w.flag(self.undecodable.is_some());
+        if let Some(v) = &self.undecodable {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
         let unstarted = if r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { index, unstarted, _extensible: () })
+        let undecodable = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, unstarted, undecodable, _extensible: () })
     }
 }
 
@@ -1067,6 +1111,9 @@ pub struct QueueEnqueueRequest {
     pub delay_fraction: Option<u32>,
     /// Added to expires_after; in milliseconds, 1 to 999.
     pub expires_after_fraction: Option<u32>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
     pub _extensible: (),
 }
 
@@ -1074,107 +1121,113 @@ impl Record for QueueEnqueueRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("body", "queue_body_max is 65495, shared with route").blob(&self.body, bounds::QUEUE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
-        if self.delay.is_some() || self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.delay.is_some() || self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.delay.is_some());
         }
         if let Some(v) = &self.delay {
             w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
-        if self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.headers.is_some());
         }
         if let Some(v) = &self.headers {
             w.list_field("headers", "queue_headers_max", "queue_headers_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |w, v| v.write(w));
         }
-        if self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.max_attempts.is_some());
         }
         if let Some(v) = &self.max_attempts {
             w.field("max_attempts", "").ranged(*v, 1, u64::MAX.into());
         }
-        if self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.expires_after.is_some());
         }
         if let Some(v) = &self.expires_after {
             w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
-        if self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.key.is_some());
         }
         if let Some(v) = &self.key {
             w.field("key", "queue_key_bytes_max").text(v, bounds::QUEUE_KEY_BYTES_MAX, false);
         }
-        if self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.sequence.is_some());
         }
         if let Some(v) = &self.sequence {
             w.field("sequence", "").u64(*v);
         }
-        if self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.buffered.is_some());
         }
         if let Some(v) = &self.buffered {
             w.flag(*v);
         }
-        if self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.files.is_some() || self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.key_lifetime.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.key_lifetime.is_some());
         }
         if let Some(v) = &self.key_lifetime {
             w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into());
         }
-        if self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.priority.is_some());
         }
         if let Some(v) = &self.priority {
             w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
-        if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.group.is_some());
         }
         if let Some(v) = &self.group {
             w.field("group", "queue_group_bytes_max").text(v, bounds::QUEUE_GROUP_BYTES_MAX, false);
         }
-        if self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.unique.is_some());
         }
         if let Some(v) = &self.unique {
             w.field("unique", "queue_unique_bytes_max").text(v, bounds::QUEUE_UNIQUE_BYTES_MAX, false);
         }
-        if self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.replace.is_some() || self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.replace.is_some());
         }
         if let Some(v) = &self.replace {
             w.flag(*v);
         }
-        if self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.keep_finished.is_some() || self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.keep_finished.is_some());
         }
         if let Some(v) = &self.keep_finished {
             w.field("keep_finished", "queue_keep_ms_max").ranged(*v, 0, bounds::QUEUE_KEEP_MS_MAX.into());
         }
-        if self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.run_at.is_some() || self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.run_at.is_some());
         }
         if let Some(v) = &self.run_at {
             w.field("run_at", "").u64(*v);
         }
-        if self.delay_fraction.is_some() || self.expires_after_fraction.is_some() {
+        if self.delay_fraction.is_some() || self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.delay_fraction.is_some());
         }
         if let Some(v) = &self.delay_fraction {
             w.field("delay_fraction", "").ranged(*v, 1, 999);
         }
-        if self.expires_after_fraction.is_some() {
+        if self.expires_after_fraction.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.expires_after_fraction.is_some());
         }
         if let Some(v) = &self.expires_after_fraction {
             w.field("expires_after_fraction", "").ranged(*v, 1, 999);
+        }
+        if self.default_keep_finished.is_some() {
+            w.flag(self.default_keep_finished.is_some());
+        }
+        if let Some(v) = &self.default_keep_finished {
+            w.field("default_keep_finished", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
         }
     }
 
@@ -1198,7 +1251,8 @@ impl Record for QueueEnqueueRequest {
         let run_at = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let delay_fraction = if r.more() && r.flag()? { Some(r.ranged(1, 999)?) } else { None };
         let expires_after_fraction = if r.more() && r.flag()? { Some(r.ranged(1, 999)?) } else { None };
-        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence, buffered, files, key_lifetime, priority, group, unique, replace, keep_finished, run_at, delay_fraction, expires_after_fraction, _extensible: () })
+        let default_keep_finished = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
+        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence, buffered, files, key_lifetime, priority, group, unique, replace, keep_finished, run_at, delay_fraction, expires_after_fraction, default_keep_finished, _extensible: () })
     }
 }
 
@@ -1561,6 +1615,7 @@ pub struct QueueEnqueueBatchRequest {
 impl Record for QueueEnqueueBatchRequest {
     fn write(&self, w: &mut Writer) {
         let carrier_entries_job_control = QueueEntryJobControl::carrier(&self.entries);
+        let carrier_entries_job_endings = QueueEntryJobEndings::carrier(&self.entries);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.list_field("entries", "queue_batch_max", "record_value_max").list(Ends::Count(32), &self.entries, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.key.is_some());
@@ -1571,35 +1626,41 @@ impl Record for QueueEnqueueBatchRequest {
         if let Some(v) = &self.sequence {
             w.field("sequence", "").u64(*v);
         }
-        if self.buffered.is_some() || self.files.is_some() || self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() {
+        if self.buffered.is_some() || self.files.is_some() || self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() || carrier_entries_job_endings.is_some() {
             w.flag(self.buffered.is_some());
         }
         if let Some(v) = &self.buffered {
             w.flag(*v);
         }
-        if self.files.is_some() || self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() {
+        if self.files.is_some() || self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() || carrier_entries_job_endings.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() {
+        if self.upload.is_some() || self.key_lifetime.is_some() || carrier_entries_job_control.is_some() || carrier_entries_job_endings.is_some() {
             w.flag(self.upload.is_some());
         }
         if let Some(v) = &self.upload {
             w.array(v);
         }
-        if self.key_lifetime.is_some() || carrier_entries_job_control.is_some() {
+        if self.key_lifetime.is_some() || carrier_entries_job_control.is_some() || carrier_entries_job_endings.is_some() {
             w.flag(self.key_lifetime.is_some());
         }
         if let Some(v) = &self.key_lifetime {
             w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into());
         }
-        if carrier_entries_job_control.is_some() {
+        if carrier_entries_job_control.is_some() || carrier_entries_job_endings.is_some() {
             w.flag(carrier_entries_job_control.is_some());
         }
         if let Some(v) = &carrier_entries_job_control {
             w.list_field("entries_job_control", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_entries_job_endings.is_some() {
+            w.flag(carrier_entries_job_endings.is_some());
+        }
+        if let Some(v) = &carrier_entries_job_endings {
+            w.list_field("entries_job_endings", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -1614,6 +1675,9 @@ impl Record for QueueEnqueueBatchRequest {
         let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into())?) } else { None };
         if r.more() && r.flag()? {
             r.carrier(&mut entries, |r| r.list(Ends::Count(32), 12, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueEntryJobControl::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut entries, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueEntryJobEndings::read(r)))?;
         }
         Ok(Self { route, entries, key, sequence, buffered, files, upload, key_lifetime, _extensible: () })
     }
@@ -1859,7 +1923,7 @@ impl Record for QueueSettleRequest {
             r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobControl::read(r)))?;
         }
         if r.more() && r.flag()? {
-            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobEndings::read(r)))?;
+            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobEndings::read(r)))?;
         }
         Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
@@ -2705,6 +2769,33 @@ impl Later for QueueEntryJobControl {
     }
 }
 
+impl Later for QueueEntryJobEndings {
+    type Item = QueueEntry;
+
+    fn of(index: u32, item: &QueueEntry) -> Option<Self> {
+        match item {
+            v => (v.default_keep_finished.is_some()).then(|| Self {
+                index,
+                default_keep_finished: v.default_keep_finished.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueEntry) -> bool {
+        match item {
+            v => {
+                v.default_keep_finished = self.default_keep_finished;
+                true
+            }
+        }
+    }
+}
+
 impl Later for QueueDeliveryJobControl {
     type Item = QueueDelivery;
 
@@ -2791,9 +2882,10 @@ impl Later for QueueSettlementJobEndings {
 
     fn of(index: u32, item: &QueueSettlement) -> Option<Self> {
         match item {
-            v => (v.unstarted.is_some()).then(|| Self {
+            v => (v.unstarted.is_some() || v.undecodable.is_some()).then(|| Self {
                 index,
                 unstarted: v.unstarted.clone(),
+                undecodable: v.undecodable.clone(),
                 ..Self::default()
             }),
         }
@@ -2807,6 +2899,7 @@ impl Later for QueueSettlementJobEndings {
         match item {
             v => {
                 v.unstarted = self.unstarted;
+                v.undecodable = self.undecodable;
                 true
             }
         }
@@ -2857,6 +2950,7 @@ impl Request for QueueEnqueueRequest {
             | (if self.replace.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.keep_finished.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.run_at.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.default_keep_finished.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 
@@ -3021,6 +3115,7 @@ impl Request for QueueEnqueueBatchRequest {
             | (if self.entries.iter().any(|v| v.run_at.is_some()) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.entries.iter().any(|v| v.delay_fraction.is_some()) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.entries.iter().any(|v| v.expires_after_fraction.is_some()) { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.entries.iter().any(|v| v.default_keep_finished.is_some()) { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 
@@ -3106,6 +3201,7 @@ impl Request for QueueSettleRequest {
         super::session::capability::JOBS
             | (if self.settlements.iter().any(|v| v.result.is_some()) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.settlements.iter().any(|v| v.unstarted.is_some()) { super::session::capability::JOB_ENDINGS } else { 0 })
+            | (if self.settlements.iter().any(|v| v.undecodable.is_some()) { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 

@@ -137,6 +137,9 @@ pub struct ScheduleInfo {
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
     /// milliseconds, at most queue_keep_ms_max.
     pub keep_finished: Option<u64>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
     pub _extensible: (),
 }
 
@@ -163,6 +166,9 @@ impl Record for ScheduleInfo {
         if let Some(v) = ScheduleInfoJobControl::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = ScheduleInfoJobEndings::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -175,7 +181,7 @@ impl Record for ScheduleInfo {
         let missed = if r.flag()? { Some(r.known()?) } else { None };
         let misses = r.u64()?;
         let next_at = r.u64()?;
-        Ok(Self { route, cron, payload, time_zone, single, queue, missed, misses, next_at, max_attempts: None, expires_after: None, priority: None, group: None, unique: None, replace: None, keep_finished: None, _extensible: () })
+        Ok(Self { route, cron, payload, time_zone, single, queue, missed, misses, next_at, max_attempts: None, expires_after: None, priority: None, group: None, unique: None, replace: None, keep_finished: None, default_keep_finished: None, _extensible: () })
     }
 }
 
@@ -250,6 +256,33 @@ impl Record for ScheduleInfoJobControl {
         let replace = if r.flag()? { Some(r.flag()?) } else { None };
         let keep_finished = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
         Ok(Self { index, max_attempts, expires_after, priority, group, unique, replace, keep_finished, _extensible: () })
+    }
+}
+
+/// The fields of one info that need job_endings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ScheduleInfoJobEndings {
+    /// The item, from 0.
+    pub index: u32,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for ScheduleInfoJobEndings {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.default_keep_finished.is_some());
+        if let Some(v) = &self.default_keep_finished {
+            w.field("default_keep_finished", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let default_keep_finished = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
+        Ok(Self { index, default_keep_finished, _extensible: () })
     }
 }
 
@@ -627,6 +660,9 @@ pub struct ScheduleDefineRequest {
     /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
     /// milliseconds, at most queue_keep_ms_max.
     pub keep_finished: Option<u64>,
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    pub default_keep_finished: Option<u64>,
     pub _extensible: (),
 }
 
@@ -651,47 +687,53 @@ impl Record for ScheduleDefineRequest {
         if let Some(v) = &self.single {
             w.flag(*v);
         }
-        if self.max_attempts.is_some() || self.expires_after.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
+        if self.max_attempts.is_some() || self.expires_after.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.max_attempts.is_some());
         }
         if let Some(v) = &self.max_attempts {
             w.field("max_attempts", "").ranged(*v, 1, u64::MAX.into());
         }
-        if self.expires_after.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
+        if self.expires_after.is_some() || self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.expires_after.is_some());
         }
         if let Some(v) = &self.expires_after {
             w.field("expires_after", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
         }
-        if self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
+        if self.priority.is_some() || self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.priority.is_some());
         }
         if let Some(v) = &self.priority {
             w.field("priority", "queue_priority_max").ranged(*v, -100, bounds::QUEUE_PRIORITY_MAX.into());
         }
-        if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
+        if self.group.is_some() || self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.group.is_some());
         }
         if let Some(v) = &self.group {
             w.field("group", "queue_group_bytes_max").text(v, bounds::QUEUE_GROUP_BYTES_MAX, false);
         }
-        if self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() {
+        if self.unique.is_some() || self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.unique.is_some());
         }
         if let Some(v) = &self.unique {
             w.field("unique", "queue_unique_bytes_max").text(v, bounds::QUEUE_UNIQUE_BYTES_MAX, false);
         }
-        if self.replace.is_some() || self.keep_finished.is_some() {
+        if self.replace.is_some() || self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.replace.is_some());
         }
         if let Some(v) = &self.replace {
             w.flag(*v);
         }
-        if self.keep_finished.is_some() {
+        if self.keep_finished.is_some() || self.default_keep_finished.is_some() {
             w.flag(self.keep_finished.is_some());
         }
         if let Some(v) = &self.keep_finished {
             w.field("keep_finished", "queue_keep_ms_max").ranged(*v, 0, bounds::QUEUE_KEEP_MS_MAX.into());
+        }
+        if self.default_keep_finished.is_some() {
+            w.flag(self.default_keep_finished.is_some());
+        }
+        if let Some(v) = &self.default_keep_finished {
+            w.field("default_keep_finished", "queue_keep_ms_max").ranged(*v, 1, bounds::QUEUE_KEEP_MS_MAX.into());
         }
     }
 
@@ -710,7 +752,8 @@ impl Record for ScheduleDefineRequest {
         let unique = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let replace = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let keep_finished = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
-        Ok(Self { route, cron, payload, queue, missed, time_zone, single, max_attempts, expires_after, priority, group, unique, replace, keep_finished, _extensible: () })
+        let default_keep_finished = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEEP_MS_MAX.into())?) } else { None };
+        Ok(Self { route, cron, payload, queue, missed, time_zone, single, max_attempts, expires_after, priority, group, unique, replace, keep_finished, default_keep_finished, _extensible: () })
     }
 }
 
@@ -779,16 +822,23 @@ impl Record for ScheduleDescribeReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         let carrier_schedules_job_control = ScheduleInfoJobControl::carrier(&self.schedules);
+        let carrier_schedules_job_endings = ScheduleInfoJobEndings::carrier(&self.schedules);
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             w.field("next", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
         w.list_field("schedules", "schedule_list_page_max", "reply_value_max").list(Ends::Count(32), &self.schedules, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if carrier_schedules_job_control.is_some() {
+        if carrier_schedules_job_control.is_some() || carrier_schedules_job_endings.is_some() {
             w.flag(carrier_schedules_job_control.is_some());
         }
         if let Some(v) = &carrier_schedules_job_control {
             w.list_field("schedules_job_control", "schedule_list_page_max", "reply_value_max").list(Ends::Count(32), v, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_schedules_job_endings.is_some() {
+            w.flag(carrier_schedules_job_endings.is_some());
+        }
+        if let Some(v) = &carrier_schedules_job_endings {
+            w.list_field("schedules_job_endings", "schedule_list_page_max", "reply_value_max").list(Ends::Count(32), v, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -798,6 +848,9 @@ impl Record for ScheduleDescribeReply {
         let mut schedules = r.list(Ends::Count(32), 35, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleInfo::read(r))?;
         if r.more() && r.flag()? {
             r.carrier(&mut schedules, |r| r.list(Ends::Count(32), 11, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleInfoJobControl::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut schedules, |r| r.list(Ends::Count(32), 5, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleInfoJobEndings::read(r)))?;
         }
         Ok(Self { next, schedules, _extensible: () })
     }
@@ -904,6 +957,33 @@ impl Later for ScheduleInfoJobControl {
                 v.unique = self.unique;
                 v.replace = self.replace;
                 v.keep_finished = self.keep_finished;
+                true
+            }
+        }
+    }
+}
+
+impl Later for ScheduleInfoJobEndings {
+    type Item = ScheduleInfo;
+
+    fn of(index: u32, item: &ScheduleInfo) -> Option<Self> {
+        match item {
+            v => (v.default_keep_finished.is_some()).then(|| Self {
+                index,
+                default_keep_finished: v.default_keep_finished.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut ScheduleInfo) -> bool {
+        match item {
+            v => {
+                v.default_keep_finished = self.default_keep_finished;
                 true
             }
         }
@@ -1066,6 +1146,7 @@ impl Request for ScheduleDefineRequest {
             | (if self.unique.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.replace.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.keep_finished.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.default_keep_finished.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
     }
 }
 

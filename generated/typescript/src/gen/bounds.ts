@@ -567,6 +567,9 @@ export const queueAttemptsMax = 0;
 /** Unconfirmed retries, per message. */
 export const queueUnconfirmedMax = 3;
 
+/** Ms, per job without a limit of attempts that its workers cannot decode. */
+export const queueUndecodableMs = 3600000;
+
 /** 0 for off, 1 for on, per loss on a message's last attempt. */
 export const queueLenientLosses = 0;
 

@@ -221,6 +221,30 @@ export function readCommitPartJobControl(r: Reader): CommitPartJobControl {
   return { index: $index, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, runAt: $runAt, delayFraction: $delayFraction, expiresAfterFraction: $expiresAfterFraction, token: $token, result: $result };
 }
 
+/** The fields of one part that need job_endings. */
+export interface CommitPartJobEndings {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
+}
+
+export function writeCommitPartJobEndings(w: Writer, v: CommitPartJobEndings): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.defaultKeepFinished)) {
+    w.field('default_keep_finished', 'queue_keep_ms_max').u64(w.range(v.defaultKeepFinished, 1, queueKeepMsMax));
+  }
+}
+
+export function readCommitPartJobEndings(r: Reader): CommitPartJobEndings {
+  const $index = r.u32();
+  const $defaultKeepFinished = r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
+  return { index: $index, defaultKeepFinished: $defaultKeepFinished };
+}
+
 /** Set the value of a key. The result is its version. */
 export interface CommitPartPut {
   readonly kind: 'put';
@@ -422,6 +446,11 @@ export interface CommitPartSend {
   readonly delayFraction?: number | undefined;
   /** Added to expires_after; in milliseconds, 1 to 999. */
   readonly expiresAfterFraction?: number | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
 }
 
 export function writeCommitPartSend(w: Writer, v: CommitPartSend): void {
@@ -450,7 +479,7 @@ export function readCommitPartSend(r: Reader): CommitPartSend {
   const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readCommitHeader) : undefined;
   const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
   const $expiresAfter = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
-  return { kind: 'send', route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined, runAt: undefined, delayFraction: undefined, expiresAfterFraction: undefined };
+  return { kind: 'send', route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined, runAt: undefined, delayFraction: undefined, expiresAfterFraction: undefined, defaultKeepFinished: undefined };
 }
 
 /** Remove a message in any state, and fail if it is gone. The result is 0. */
@@ -667,6 +696,9 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
   const $partsStreamControl = carry(v.parts, (item) => ({
     headers: item.kind === 'append' ? item.headers : undefined,
   }));
+  const $partsJobEndings = carry(v.parts, (item) => ({
+    defaultKeepFinished: item.kind === 'send' ? item.defaultKeepFinished : undefined,
+  }));
   w.field('parts', 'commit_parts_max', 'record_value_max');
   w.u32(v.parts.length);
   w.list(v.parts, commitPartsMax, recordValueMax, writeCommitPart);
@@ -674,30 +706,37 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     writeCommitFence(w, v.fence);
   }
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
-  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined) {
+  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeCommitFile);
     }
   }
-  if (v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined) {
+  if (v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined) {
     if (w.flag(v.upload)) {
       w.uuid(v.upload);
     }
   }
-  if ($partsJobControl !== undefined || $partsStreamControl !== undefined) {
+  if ($partsJobControl !== undefined || $partsStreamControl !== undefined || $partsJobEndings !== undefined) {
     if (w.flag($partsJobControl)) {
       w.field('parts_job_control', 'commit_parts_max', 'record_value_max');
       w.u32($partsJobControl.length);
       w.list($partsJobControl, commitPartsMax, recordValueMax, writeCommitPartJobControl);
     }
   }
-  if ($partsStreamControl !== undefined) {
+  if ($partsStreamControl !== undefined || $partsJobEndings !== undefined) {
     if (w.flag($partsStreamControl)) {
       w.field('parts_stream_control', 'commit_parts_max', 'record_value_max');
       w.u32($partsStreamControl.length);
       w.list($partsStreamControl, commitPartsMax, recordValueMax, writeCommitPartStreamControl);
+    }
+  }
+  if ($partsJobEndings !== undefined) {
+    if (w.flag($partsJobEndings)) {
+      w.field('parts_job_endings', 'commit_parts_max', 'record_value_max');
+      w.u32($partsJobEndings.length);
+      w.list($partsJobEndings, commitPartsMax, recordValueMax, writeCommitPartJobEndings);
     }
   }
 }
@@ -748,6 +787,27 @@ function readCommitApplyRequest(r: Reader): CommitApplyRequest {
         return later.headers === undefined ? item : undefined;
       case 'increment':
         return later.headers === undefined ? item : undefined;
+    }
+  });
+  const $partsJobEndings = r.more && r.bool() ? r.list(r.u32(), 5, commitPartsMax, recordValueMax, readCommitPartJobEndings) : undefined;
+  merge(r, $parts, $partsJobEndings, (item, later) => {
+    switch (item.kind) {
+      case 'put':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'insert':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'remove':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'check':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'append':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'send':
+        return { ...item, defaultKeepFinished: later.defaultKeepFinished };
+      case 'complete':
+        return later.defaultKeepFinished === undefined ? item : undefined;
+      case 'increment':
+        return later.defaultKeepFinished === undefined ? item : undefined;
     }
   });
   return { parts: $parts, fence: $fence, wait: $wait, files: $files, upload: $upload };
@@ -821,7 +881,7 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   waitsForWriter: true,
   subject: () => '',
   check: () => {},
-  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'append' && item.headers !== undefined) ? Capability.streamControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n) | (request.parts.some((item) => item.kind === 'increment') ? Capability.kvControl : 0n),
+  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'append' && item.headers !== undefined) ? Capability.streamControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.defaultKeepFinished !== undefined) ? Capability.jobEndings : 0n) | (request.parts.some((item) => item.kind === 'increment') ? Capability.kvControl : 0n),
   request: /* @__PURE__ */ codec(writeCommitApplyRequest, readCommitApplyRequest),
   reply: /* @__PURE__ */ codec(writeCommitApplyReply, readCommitApplyReply),
 };

@@ -254,6 +254,11 @@ export interface QueueEntry {
   readonly delayFraction?: number | undefined;
   /** Added to expires_after; in milliseconds, 1 to 999. */
   readonly expiresAfterFraction?: number | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
 }
 
 export function writeQueueEntry(w: Writer, v: QueueEntry): void {
@@ -280,7 +285,7 @@ export function readQueueEntry(r: Reader): QueueEntry {
   const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
   const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
   const $expiresAfter = r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
-  return { body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined, runAt: undefined, delayFraction: undefined, expiresAfterFraction: undefined };
+  return { body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined, runAt: undefined, delayFraction: undefined, expiresAfterFraction: undefined, defaultKeepFinished: undefined };
 }
 
 /** A reserved message with its history. */
@@ -364,6 +369,11 @@ export interface QueueSettlement {
   readonly result?: Uint8Array | undefined;
   /** For release. No handler has started the job, so its delivery does not count for the queue's rate. */
   readonly unstarted?: boolean | undefined;
+  /**
+   * For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+   * queue_undecodable_ms of such retries.
+   */
+  readonly undecodable?: boolean | undefined;
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
@@ -386,7 +396,7 @@ export function readQueueSettlement(r: Reader): QueueSettlement {
   const $outcome = r.known(r.u8(), QueueOutcome);
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined };
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined };
 }
 
 /** A message as it was at one moment. */
@@ -763,6 +773,30 @@ export function readQueueEntryJobControl(r: Reader): QueueEntryJobControl {
   return { index: $index, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, runAt: $runAt, delayFraction: $delayFraction, expiresAfterFraction: $expiresAfterFraction };
 }
 
+/** The fields of one entry that need job_endings. */
+export interface QueueEntryJobEndings {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
+}
+
+export function writeQueueEntryJobEndings(w: Writer, v: QueueEntryJobEndings): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.defaultKeepFinished)) {
+    w.field('default_keep_finished', 'queue_keep_ms_max').u64(w.range(v.defaultKeepFinished, 1, queueKeepMsMax));
+  }
+}
+
+export function readQueueEntryJobEndings(r: Reader): QueueEntryJobEndings {
+  const $index = r.u32();
+  const $defaultKeepFinished = r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
+  return { index: $index, defaultKeepFinished: $defaultKeepFinished };
+}
+
 /** The fields of one delivery that need job_control. */
 export interface QueueDeliveryJobControl {
   /** The item, from 0. */
@@ -835,6 +869,11 @@ export interface QueueSettlementJobEndings {
   readonly index: number;
   /** For release. No handler has started the job, so its delivery does not count for the queue's rate. */
   readonly unstarted?: boolean | undefined;
+  /**
+   * For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+   * queue_undecodable_ms of such retries.
+   */
+  readonly undecodable?: boolean | undefined;
 }
 
 export function writeQueueSettlementJobEndings(w: Writer, v: QueueSettlementJobEndings): void {
@@ -842,12 +881,16 @@ export function writeQueueSettlementJobEndings(w: Writer, v: QueueSettlementJobE
   if (w.flag(v.unstarted)) {
     w.bool(v.unstarted);
   }
+  if (w.flag(v.undecodable)) {
+    w.bool(v.undecodable);
+  }
 }
 
 export function readQueueSettlementJobEndings(r: Reader): QueueSettlementJobEndings {
   const $index = r.u32();
   const $unstarted = r.bool() ? r.bool() : undefined;
-  return { index: $index, unstarted: $unstarted };
+  const $undecodable = r.bool() ? r.bool() : undefined;
+  return { index: $index, unstarted: $unstarted, undecodable: $undecodable };
 }
 
 /**
@@ -932,98 +975,108 @@ export interface QueueEnqueueRequest {
   readonly delayFraction?: number | undefined;
   /** Added to expires_after; in milliseconds, 1 to 999. */
   readonly expiresAfterFraction?: number | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
 }
 
 function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'queue_body_max is 65495, shared with route').bytes(v.body, queueBodyMax - textBytes(v.route));
-  if (v.delay !== undefined || v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.delay !== undefined || v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.delay)) {
       w.field('delay', 'queue_delay_secs_max').u64(w.range(v.delay, 0, queueDelaySecsMax));
     }
   }
-  if (v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.headers)) {
       w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
       w.u32(v.headers.length);
       w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
     }
   }
-  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.maxAttempts)) {
       w.field('max_attempts').u32(w.range(v.maxAttempts, 1, Infinity));
     }
   }
-  if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.expiresAfter)) {
       w.field('expires_after', 'queue_delay_secs_max').u64(w.range(v.expiresAfter, 1, queueDelaySecsMax));
     }
   }
-  if (v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.key)) {
       w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
     }
   }
-  if (v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.sequence)) {
       w.field('sequence').u64(v.sequence);
     }
   }
-  if (v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.buffered)) {
       w.bool(v.buffered);
     }
   }
-  if (v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.files !== undefined || v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
     }
   }
-  if (v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.keyLifetime !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.keyLifetime)) {
       w.field('key_lifetime', 'queue_key_lifetime_secs_max').u64(w.range(v.keyLifetime, 1, queueKeyLifetimeSecsMax));
     }
   }
-  if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.priority)) {
       w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
     }
   }
-  if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.group)) {
       w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
     }
   }
-  if (v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.unique)) {
       w.field('unique', 'queue_unique_bytes_max').text(v.unique, queueUniqueBytesMax);
     }
   }
-  if (v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.replace !== undefined || v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.replace)) {
       w.bool(v.replace);
     }
   }
-  if (v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.keepFinished !== undefined || v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.keepFinished)) {
       w.field('keep_finished', 'queue_keep_ms_max').u64(w.range(v.keepFinished, 0, queueKeepMsMax));
     }
   }
-  if (v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.runAt !== undefined || v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.runAt)) {
       w.field('run_at').u64(v.runAt);
     }
   }
-  if (v.delayFraction !== undefined || v.expiresAfterFraction !== undefined) {
+  if (v.delayFraction !== undefined || v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.delayFraction)) {
       w.field('delay_fraction').u32(w.range(v.delayFraction, 1, 999));
     }
   }
-  if (v.expiresAfterFraction !== undefined) {
+  if (v.expiresAfterFraction !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.expiresAfterFraction)) {
       w.field('expires_after_fraction').u32(w.range(v.expiresAfterFraction, 1, 999));
+    }
+  }
+  if (v.defaultKeepFinished !== undefined) {
+    if (w.flag(v.defaultKeepFinished)) {
+      w.field('default_keep_finished', 'queue_keep_ms_max').u64(w.range(v.defaultKeepFinished, 1, queueKeepMsMax));
     }
   }
 }
@@ -1048,7 +1101,8 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
   const $runAt = r.more && r.bool() ? r.u64() : undefined;
   const $delayFraction = r.more && r.bool() ? r.range(r.u32(), 1, 999) : undefined;
   const $expiresAfterFraction = r.more && r.bool() ? r.range(r.u32(), 1, 999) : undefined;
-  return { route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, key: $key, sequence: $sequence, buffered: $buffered, files: $files, keyLifetime: $keyLifetime, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, runAt: $runAt, delayFraction: $delayFraction, expiresAfterFraction: $expiresAfterFraction };
+  const $defaultKeepFinished = r.more && r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
+  return { route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, key: $key, sequence: $sequence, buffered: $buffered, files: $files, keyLifetime: $keyLifetime, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, runAt: $runAt, delayFraction: $delayFraction, expiresAfterFraction: $expiresAfterFraction, defaultKeepFinished: $defaultKeepFinished };
 }
 
 /**
@@ -1399,6 +1453,9 @@ function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): 
     delayFraction: item.delayFraction,
     expiresAfterFraction: item.expiresAfterFraction,
   }));
+  const $entriesJobEndings = carry(v.entries, (item) => ({
+    defaultKeepFinished: item.defaultKeepFinished,
+  }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('entries', 'queue_batch_max', 'record_value_max');
   w.u32(v.entries.length);
@@ -1409,33 +1466,40 @@ function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): 
   if (w.flag(v.sequence)) {
     w.field('sequence').u64(v.sequence);
   }
-  if (v.buffered !== undefined || v.files !== undefined || v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined) {
+  if (v.buffered !== undefined || v.files !== undefined || v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined || $entriesJobEndings !== undefined) {
     if (w.flag(v.buffered)) {
       w.bool(v.buffered);
     }
   }
-  if (v.files !== undefined || v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined) {
+  if (v.files !== undefined || v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined || $entriesJobEndings !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
     }
   }
-  if (v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined) {
+  if (v.upload !== undefined || v.keyLifetime !== undefined || $entriesJobControl !== undefined || $entriesJobEndings !== undefined) {
     if (w.flag(v.upload)) {
       w.uuid(v.upload);
     }
   }
-  if (v.keyLifetime !== undefined || $entriesJobControl !== undefined) {
+  if (v.keyLifetime !== undefined || $entriesJobControl !== undefined || $entriesJobEndings !== undefined) {
     if (w.flag(v.keyLifetime)) {
       w.field('key_lifetime', 'queue_key_lifetime_secs_max').u64(w.range(v.keyLifetime, 1, queueKeyLifetimeSecsMax));
     }
   }
-  if ($entriesJobControl !== undefined) {
+  if ($entriesJobControl !== undefined || $entriesJobEndings !== undefined) {
     if (w.flag($entriesJobControl)) {
       w.field('entries_job_control', 'queue_batch_max', 'record_value_max');
       w.u32($entriesJobControl.length);
       w.list($entriesJobControl, queueBatchMax, recordValueMax, writeQueueEntryJobControl);
+    }
+  }
+  if ($entriesJobEndings !== undefined) {
+    if (w.flag($entriesJobEndings)) {
+      w.field('entries_job_endings', 'queue_batch_max', 'record_value_max');
+      w.u32($entriesJobEndings.length);
+      w.list($entriesJobEndings, queueBatchMax, recordValueMax, writeQueueEntryJobEndings);
     }
   }
 }
@@ -1452,6 +1516,10 @@ function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
   const $entriesJobControl = r.more && r.bool() ? r.list(r.u32(), 12, queueBatchMax, recordValueMax, readQueueEntryJobControl) : undefined;
   merge(r, $entries, $entriesJobControl, (item, later) => {
     return { ...item, priority: later.priority, group: later.group, unique: later.unique, replace: later.replace, keepFinished: later.keepFinished, runAt: later.runAt, delayFraction: later.delayFraction, expiresAfterFraction: later.expiresAfterFraction };
+  });
+  const $entriesJobEndings = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, recordValueMax, readQueueEntryJobEndings) : undefined;
+  merge(r, $entries, $entriesJobEndings, (item, later) => {
+    return { ...item, defaultKeepFinished: later.defaultKeepFinished };
   });
   return { route: $route, entries: $entries, key: $key, sequence: $sequence, buffered: $buffered, files: $files, upload: $upload, keyLifetime: $keyLifetime };
 }
@@ -1677,6 +1745,7 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
   }));
   const $settlementsJobEndings = carry(v.settlements, (item) => ({
     unstarted: item.unstarted,
+    undecodable: item.undecodable,
   }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('settlements', 'queue_batch_max', 'record_value_max');
@@ -1713,9 +1782,9 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   merge(r, $settlements, $settlementsJobControl, (item, later) => {
     return { ...item, result: later.result };
   });
-  const $settlementsJobEndings = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, recordValueMax, readQueueSettlementJobEndings) : undefined;
+  const $settlementsJobEndings = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, recordValueMax, readQueueSettlementJobEndings) : undefined;
   merge(r, $settlements, $settlementsJobEndings, (item, later) => {
-    return { ...item, unstarted: later.unstarted };
+    return { ...item, unstarted: later.unstarted, undecodable: later.undecodable };
   });
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
@@ -2481,7 +2550,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => (request.delayFraction !== undefined || request.expiresAfterFraction !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined || request.runAt !== undefined ? Capability.jobControl : 0n) | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
+  needs: (request) => (request.delayFraction !== undefined || request.expiresAfterFraction !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined || request.runAt !== undefined ? Capability.jobControl : 0n) | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.defaultKeepFinished !== undefined ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -2603,7 +2672,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobs | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.defaultKeepFinished !== undefined) ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };
@@ -2660,7 +2729,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined) ? Capability.jobEndings : 0n),
+  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };
@@ -2854,7 +2923,7 @@ export const queueEnqueue_submit: Operation<QueueEnqueueRequest, QueueEnqueueRep
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
+  needs: (request) => Capability.jobControl | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.defaultKeepFinished !== undefined ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -2872,7 +2941,7 @@ export const queueEnqueueBatch_submitMany: Operation<QueueEnqueueBatchRequest, Q
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobControl | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.defaultKeepFinished !== undefined) ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };

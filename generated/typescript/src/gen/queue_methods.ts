@@ -154,11 +154,17 @@ export interface QueueEntry<Payload = Uint8Array | string> {
    * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
    */
   readonly runAt?: Date | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+   * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly defaultKeepFinishedMs?: number;
 }
 
 /** @internal */
 export function encodeQueueEntry(v: QueueEntry): Wire_QueueEntry {
-  checkOptions(v, ['body', 'delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt']);
+  checkOptions(v, ['body', 'delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs']);
   return {
     body: copyOf(v.body, 'body'),
     delay: v.delayMs === undefined ? undefined : unlessZero(BigInt(encodeWholeSeconds('delayMs', v.delayMs, queueDelaySecsMax))),
@@ -173,6 +179,7 @@ export function encodeQueueEntry(v: QueueEntry): Wire_QueueEntry {
     replace: v.replace === undefined ? undefined : unlessZero(v.replace),
     keepFinished: v.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', v.keepFinishedMs, 1)),
     runAt: v.runAt === undefined ? undefined : encodeInstant('runAt', v.runAt),
+    defaultKeepFinished: v.defaultKeepFinishedMs === undefined ? undefined : unlessZero(BigInt(units('defaultKeepFinishedMs', v.defaultKeepFinishedMs, 1))),
   };
 }
 
@@ -641,6 +648,12 @@ export interface SendOptions extends CallOptions {
    * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
    */
   readonly runAt?: Date | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+   * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly defaultKeepFinishedMs?: number | undefined;
   /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
   readonly attachment?: Attachment | undefined;
 }
@@ -730,6 +743,12 @@ export interface QueueSubmitOptions extends CallOptions {
    * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
    */
   readonly runAt?: Date | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+   * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly defaultKeepFinishedMs?: number | undefined;
   /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
   readonly attachment?: Attachment | undefined;
 }
@@ -923,7 +942,7 @@ export class QueueMethods {
    * body: The message. The limit is the client's body_max (sdk_body_max by default).
    */
   async send(route: string, body: Uint8Array | string, options: SendOptions = {}): Promise<bigint> {
-    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'attachment', 'signal'], this.#engine);
     const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
@@ -943,6 +962,7 @@ export class QueueMethods {
       replace: options.replace === undefined ? undefined : unlessZero(options.replace),
       keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
       runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
+      defaultKeepFinished: options.defaultKeepFinishedMs === undefined ? undefined : unlessZero(BigInt(units('defaultKeepFinishedMs', options.defaultKeepFinishedMs, 1))),
     });
     const $r = await askSending(this.#engine, queueEnqueue, route, $request, options.signal, options.attachment);
     return $r.messageId;
@@ -958,7 +978,7 @@ export class QueueMethods {
    * body: The message. The limit is the client's body_max (sdk_body_max by default).
    */
   async submit(route: string, body: Uint8Array | string, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
-    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'defaultKeepFinishedMs', 'attachment', 'signal'], this.#engine);
     const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
@@ -978,6 +998,7 @@ export class QueueMethods {
       replace: options.replace === undefined ? undefined : unlessZero(options.replace),
       keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
       runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
+      defaultKeepFinished: options.defaultKeepFinishedMs === undefined ? undefined : unlessZero(BigInt(units('defaultKeepFinishedMs', options.defaultKeepFinishedMs, 1))),
     });
     return decodeQueueSubmission(await askSending(this.#engine, queueEnqueue_submit, route, $request, options.signal, options.attachment));
   }

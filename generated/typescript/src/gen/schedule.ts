@@ -126,6 +126,11 @@ export interface ScheduleInfo {
    * milliseconds, at most queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
 }
 
 export function writeScheduleInfo(w: Writer, v: ScheduleInfo): void {
@@ -154,7 +159,7 @@ export function readScheduleInfo(r: Reader): ScheduleInfo {
   const $missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
   const $misses = r.u64();
   const $nextAt = r.u64();
-  return { route: $route, cron: $cron, payload: $payload, timeZone: $timeZone, single: $single, queue: $queue, missed: $missed, misses: $misses, nextAt: $nextAt, maxAttempts: undefined, expiresAfter: undefined, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined };
+  return { route: $route, cron: $cron, payload: $payload, timeZone: $timeZone, single: $single, queue: $queue, missed: $missed, misses: $misses, nextAt: $nextAt, maxAttempts: undefined, expiresAfter: undefined, priority: undefined, group: undefined, unique: undefined, replace: undefined, keepFinished: undefined, defaultKeepFinished: undefined };
 }
 
 /** The fields of one info that need job_control. */
@@ -230,6 +235,30 @@ export function readScheduleInfoJobControl(r: Reader): ScheduleInfoJobControl {
   const $replace = r.bool() ? r.bool() : undefined;
   const $keepFinished = r.bool() ? r.range(r.u64(), 0, queueKeepMsMax) : undefined;
   return { index: $index, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished };
+}
+
+/** The fields of one info that need job_endings. */
+export interface ScheduleInfoJobEndings {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
+}
+
+export function writeScheduleInfoJobEndings(w: Writer, v: ScheduleInfoJobEndings): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.defaultKeepFinished)) {
+    w.field('default_keep_finished', 'queue_keep_ms_max').u64(w.range(v.defaultKeepFinished, 1, queueKeepMsMax));
+  }
+}
+
+export function readScheduleInfoJobEndings(r: Reader): ScheduleInfoJobEndings {
+  const $index = r.u32();
+  const $defaultKeepFinished = r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
+  return { index: $index, defaultKeepFinished: $defaultKeepFinished };
 }
 
 /**
@@ -596,6 +625,11 @@ export interface ScheduleDefineRequest {
    * milliseconds, at most queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1 to
+   * queue_keep_ms_max.
+   */
+  readonly defaultKeepFinished?: bigint | undefined;
 }
 
 function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
@@ -614,39 +648,44 @@ function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
   if (w.flag(v.single)) {
     w.bool(v.single);
   }
-  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.maxAttempts)) {
       w.field('max_attempts').u32(w.range(v.maxAttempts, 1, Infinity));
     }
   }
-  if (v.expiresAfter !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.expiresAfter !== undefined || v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.expiresAfter)) {
       w.field('expires_after', 'queue_keep_ms_max').u64(w.range(v.expiresAfter, 1, queueKeepMsMax));
     }
   }
-  if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.priority !== undefined || v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.priority)) {
       w.field('priority', 'queue_priority_max').u32(bitsOfI32(w, w.range(v.priority, -100, queuePriorityMax)));
     }
   }
-  if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.group !== undefined || v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.group)) {
       w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
     }
   }
-  if (v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.unique !== undefined || v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.unique)) {
       w.field('unique', 'queue_unique_bytes_max').text(v.unique, queueUniqueBytesMax);
     }
   }
-  if (v.replace !== undefined || v.keepFinished !== undefined) {
+  if (v.replace !== undefined || v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.replace)) {
       w.bool(v.replace);
     }
   }
-  if (v.keepFinished !== undefined) {
+  if (v.keepFinished !== undefined || v.defaultKeepFinished !== undefined) {
     if (w.flag(v.keepFinished)) {
       w.field('keep_finished', 'queue_keep_ms_max').u64(w.range(v.keepFinished, 0, queueKeepMsMax));
+    }
+  }
+  if (v.defaultKeepFinished !== undefined) {
+    if (w.flag(v.defaultKeepFinished)) {
+      w.field('default_keep_finished', 'queue_keep_ms_max').u64(w.range(v.defaultKeepFinished, 1, queueKeepMsMax));
     }
   }
 }
@@ -666,7 +705,8 @@ function readScheduleDefineRequest(r: Reader): ScheduleDefineRequest {
   const $unique = r.more && r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $replace = r.more && r.bool() ? r.bool() : undefined;
   const $keepFinished = r.more && r.bool() ? r.range(r.u64(), 0, queueKeepMsMax) : undefined;
-  return { route: $route, cron: $cron, payload: $payload, queue: $queue, missed: $missed, timeZone: $timeZone, single: $single, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished };
+  const $defaultKeepFinished = r.more && r.bool() ? r.range(r.u64(), 1, queueKeepMsMax) : undefined;
+  return { route: $route, cron: $cron, payload: $payload, queue: $queue, missed: $missed, timeZone: $timeZone, single: $single, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, priority: $priority, group: $group, unique: $unique, replace: $replace, keepFinished: $keepFinished, defaultKeepFinished: $defaultKeepFinished };
 }
 
 /**
@@ -738,17 +778,27 @@ function writeScheduleDescribeReply(w: Writer, v: ScheduleDescribeReply): void {
     replace: item.replace,
     keepFinished: item.keepFinished,
   }));
+  const $schedulesJobEndings = carry(v.schedules, (item) => ({
+    defaultKeepFinished: item.defaultKeepFinished,
+  }));
   if (w.flag(v.next)) {
     w.field('next', 'route_bytes_max').text(v.next, routeBytesMax);
   }
   w.field('schedules', 'schedule_list_page_max', 'reply_value_max');
   w.u32(v.schedules.length);
   w.list(v.schedules, scheduleListPageMax, replyValueMax, writeScheduleInfo);
-  if ($schedulesJobControl !== undefined) {
+  if ($schedulesJobControl !== undefined || $schedulesJobEndings !== undefined) {
     if (w.flag($schedulesJobControl)) {
       w.field('schedules_job_control', 'schedule_list_page_max', 'reply_value_max');
       w.u32($schedulesJobControl.length);
       w.list($schedulesJobControl, scheduleListPageMax, replyValueMax, writeScheduleInfoJobControl);
+    }
+  }
+  if ($schedulesJobEndings !== undefined) {
+    if (w.flag($schedulesJobEndings)) {
+      w.field('schedules_job_endings', 'schedule_list_page_max', 'reply_value_max');
+      w.u32($schedulesJobEndings.length);
+      w.list($schedulesJobEndings, scheduleListPageMax, replyValueMax, writeScheduleInfoJobEndings);
     }
   }
 }
@@ -760,6 +810,10 @@ function readScheduleDescribeReply(r: Reader): ScheduleDescribeReply {
   const $schedulesJobControl = r.more && r.bool() ? r.list(r.u32(), 11, scheduleListPageMax, replyValueMax, readScheduleInfoJobControl) : undefined;
   merge(r, $schedules, $schedulesJobControl, (item, later) => {
     return { ...item, maxAttempts: later.maxAttempts, expiresAfter: later.expiresAfter, priority: later.priority, group: later.group, unique: later.unique, replace: later.replace, keepFinished: later.keepFinished };
+  });
+  const $schedulesJobEndings = r.more && r.bool() ? r.list(r.u32(), 5, scheduleListPageMax, replyValueMax, readScheduleInfoJobEndings) : undefined;
+  merge(r, $schedules, $schedulesJobEndings, (item, later) => {
+    return { ...item, defaultKeepFinished: later.defaultKeepFinished };
   });
   return { next: $next, schedules: $schedules };
 }
@@ -948,7 +1002,7 @@ export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineRepl
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(scheduleRoutes, $text),
-  needs: (request) => Capability.scheduleJobs | (request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined ? Capability.jobControl : 0n),
+  needs: (request) => Capability.scheduleJobs | (request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined ? Capability.jobControl : 0n) | (request.defaultKeepFinished !== undefined ? Capability.jobEndings : 0n),
   request: /* @__PURE__ */ codec(writeScheduleDefineRequest, readScheduleDefineRequest),
   reply: /* @__PURE__ */ codec(writeScheduleDefineReply, readScheduleDefineReply),
 };

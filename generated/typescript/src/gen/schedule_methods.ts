@@ -165,6 +165,12 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
    * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
    */
   readonly keepFinishedMs?: number | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+   * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly defaultKeepFinishedMs?: number;
 }
 
 /** @internal */
@@ -186,6 +192,7 @@ export function decodeScheduleInfo($r: Wire_ScheduleInfo): Required<ScheduleInfo
     unique: $r.unique === undefined ? '' : $r.unique,
     replace: $r.replace === undefined ? false : $r.replace,
     keepFinishedMs: $r.keepFinished === undefined ? undefined : Number($r.keepFinished) * 1,
+    defaultKeepFinishedMs: $r.defaultKeepFinished === undefined ? 0 : Number($r.defaultKeepFinished) * 1,
   });
 }
 
@@ -252,6 +259,12 @@ export interface DefineOptions extends CallOptions {
    * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
    */
   readonly keepFinishedMs?: number | undefined;
+  /**
+   * How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+   * of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+   * unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_endings.
+   */
+  readonly defaultKeepFinishedMs?: number | undefined;
 }
 
 /** The options of schedule.describe. */
@@ -342,7 +355,7 @@ export class ScheduleMethods {
    * The limit is 65535 bytes (record_value_max).
    */
   async define(route: string, cron: string, payload: Uint8Array | string, options: DefineOptions = {}): Promise<ScheduleReceipt> {
-    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'signal'], this.#engine);
+    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'defaultKeepFinishedMs', 'signal'], this.#engine);
     const $request = (): ScheduleDefineRequest => ({
       route: route,
       cron: cron,
@@ -358,6 +371,7 @@ export class ScheduleMethods {
       unique: options.unique === undefined ? undefined : unlessZero(options.unique),
       replace: options.replace === undefined ? undefined : unlessZero(options.replace),
       keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
+      defaultKeepFinished: options.defaultKeepFinishedMs === undefined ? undefined : unlessZero(BigInt(units('defaultKeepFinishedMs', options.defaultKeepFinishedMs, 1))),
     });
     return decodeScheduleReceipt(await ask(this.#engine, scheduleDefine, route, $request, options.signal));
   }

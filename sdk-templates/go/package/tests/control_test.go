@@ -144,7 +144,7 @@ func TestLastResultTravelsWithTheCompletion(t *testing.T) {
 				must(t, errors.Join(m.SetResult([]byte("first")), m.SetResult(last), m.Progress(ctx, "half")))
 				clear(last)
 				wantCode(t, m.SetResult(make([]byte, bounds.QueueResultBytesMax+1)), fitz.ErrConfigInvalid)
-				wantCode(t, m.Progress(ctx, strings.Repeat("x", bounds.QueueProgressBytesMax+1)), fitz.ErrConfigInvalid)
+				must(t, m.Progress(ctx, strings.Repeat("\xff", bounds.QueueProgressBytesMax+1)))
 				if r := recordOf(t, q, m.ID); r.Progress != "half" || m.MaxAttempts != 3 {
 					t.Errorf("%+v, %d attempts at most", r, m.MaxAttempts)
 				}

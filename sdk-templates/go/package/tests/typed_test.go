@@ -90,7 +90,7 @@ func TestTypedJobThatDoesNotDecodeIsADeadLetter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBook
 		ctx, c := t.Context(), connect(t, fitztest.Start(t), log.option())
-		q := typed.NewQueue[order](c, jobs)
+		q := typed.NewQueue[order](c, jobs).WithRejectUndecodable().WithCodec(typed.JSON[order]{})
 		id, err := c.Queue().Send(ctx, jobs, []byte(badOrder), nil)
 		must(t, err)
 		_, err = q.Send(ctx, order{"milk", 1}, nil)

@@ -576,6 +576,9 @@ internal static class Bounds
     /// <summary>Unconfirmed retries, per message.</summary>
     public const int QueueUnconfirmedMax = 3;
 
+    /// <summary>Ms, per job without a limit of attempts that its workers cannot decode.</summary>
+    public const int QueueUndecodableMs = 3600000;
+
     /// <summary>0 for off, 1 for on, per loss on a message's last attempt.</summary>
     public const int QueueLenientLosses = 0;
 

@@ -270,6 +270,39 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>The fields of one part that need job_endings.</summary>
+internal sealed record CommitPartJobEndings
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitPartJobEndings(Writer w, CommitPartJobEndings v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.DefaultKeepFinished is not null);
+        if (v.DefaultKeepFinished is { } _defaultKeepFinished)
+        {
+            w.Field("default_keep_finished", "queue_keep_ms_max").U64(w.Within(_defaultKeepFinished, 1, Bounds.QueueKeepMsMax));
+        }
+    }
+
+    public static CommitPartJobEndings ReadCommitPartJobEndings(Reader r)
+    {
+        uint _index = r.U32();
+        ulong? _defaultKeepFinished = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        return new() { Index = _index, DefaultKeepFinished = _defaultKeepFinished };
+    }
+}
+
 /// <summary>Set the value of a key. The result is its version.</summary>
 internal sealed record CommitPartPut : CommitPart
 {
@@ -537,6 +570,12 @@ internal sealed record CommitPartSend : CommitPart
 
     /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
     public uint? ExpiresAfterFraction { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -843,6 +882,12 @@ internal static partial class Codecs
                 new CommitPartStreamControl { Index = index, Headers = one.Headers },
             _ => null,
         });
+        var _partsJobEndings_split = Writer.Split(v.Parts, (item, index) => item switch
+        {
+            CommitPartSend one when one.DefaultKeepFinished is not null =>
+                new CommitPartJobEndings { Index = index, DefaultKeepFinished = one.DefaultKeepFinished },
+            _ => null,
+        });
         w.Field("parts", "commit_parts_max", "record_value_max");
         w.U32((uint)v.Parts.Count);
         w.List(v.Parts, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPart);
@@ -852,31 +897,38 @@ internal static partial class Codecs
             WriteCommitFence(w, _fence);
         }
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
-        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteCommitFile);
         }
-        if (v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
         }
-        if (_partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(_partsJobControl_split is not null);
+        if (_partsJobControl_split is not null || _partsStreamControl_split is not null || _partsJobEndings_split is not null) w.Flag(_partsJobControl_split is not null);
         if (_partsJobControl_split is { } _partsJobControl)
         {
             w.Field("parts_job_control", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsJobControl.Count);
             w.List(_partsJobControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobControl);
         }
-        if (_partsStreamControl_split is not null) w.Flag(_partsStreamControl_split is not null);
+        if (_partsStreamControl_split is not null || _partsJobEndings_split is not null) w.Flag(_partsStreamControl_split is not null);
         if (_partsStreamControl_split is { } _partsStreamControl)
         {
             w.Field("parts_stream_control", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsStreamControl.Count);
             w.List(_partsStreamControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartStreamControl);
+        }
+        if (_partsJobEndings_split is not null) w.Flag(_partsJobEndings_split is not null);
+        if (_partsJobEndings_split is { } _partsJobEndings)
+        {
+            w.Field("parts_job_endings", "commit_parts_max", "record_value_max");
+            w.U32((uint)_partsJobEndings.Count);
+            w.List(_partsJobEndings, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobEndings);
         }
     }
 
@@ -922,6 +974,25 @@ internal static partial class Codecs
                     CommitPartSend one when later.Headers is null => one,
                     CommitPartComplete one when later.Headers is null => one,
                     CommitPartIncrement one when later.Headers is null => one,
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _parts = r.Merge(
+                _parts,
+                r => r.List(r.U32(), 5, Bounds.CommitPartsMax, Bounds.RecordValueMax, ReadCommitPartJobEndings),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    CommitPartPut one when later.DefaultKeepFinished is null => one,
+                    CommitPartInsert one when later.DefaultKeepFinished is null => one,
+                    CommitPartRemove one when later.DefaultKeepFinished is null => one,
+                    CommitPartCheck one when later.DefaultKeepFinished is null => one,
+                    CommitPartAppend one when later.DefaultKeepFinished is null => one,
+                    CommitPartSend one => one with { DefaultKeepFinished = later.DefaultKeepFinished },
+                    CommitPartComplete one when later.DefaultKeepFinished is null => one,
+                    CommitPartIncrement one when later.DefaultKeepFinished is null => one,
                     _ => null,
                 });
         }
@@ -1018,7 +1089,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
-        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartAppend { Headers: not null }) ? Capability.StreamControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartIncrement) ? Capability.KvControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartAppend { Headers: not null }) ? Capability.StreamControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DefaultKeepFinished: not null }) ? Capability.JobEndings : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartIncrement) ? Capability.KvControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteCommitApplyRequest, Codecs.ReadCommitApplyRequest),
         Reply = new(Codecs.WriteCommitApplyReply, Codecs.ReadCommitApplyReply),
     };

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0x9ad5fd34deeeffa8;
+    public const ulong SpecFingerprint = 0xcdfe84273e2b626f;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -74,6 +74,7 @@ internal static class Defaults
     public static readonly TimeSpan QueueStuckLogInterval = TimeSpan.FromMilliseconds(60000);
     public static readonly TimeSpan QueueLogInterval = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan QueueFetchPause = TimeSpan.FromMilliseconds(5000); // T-46
+    public const int QueueUndecodableAttempts = 24;
     public static readonly TimeSpan QueueKeyedResend = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan ResultKeep = TimeSpan.FromMilliseconds(86400000);
     public const int RedialFraction = 4; // K-39

@@ -26,5 +26,6 @@ internal static class Jobs
         RunAt = v.RunAt,
         DelayFraction = v.DelayFraction,
         ExpiresAfterFraction = v.ExpiresAfterFraction,
+        DefaultKeepFinished = v.DefaultKeepFinished,
     };
 }

@@ -110,6 +110,14 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
     /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    /// </summary>
+    public TimeSpan DefaultKeepFinished { get; init; }
 }
 
 /// <summary>An entry of a batch that stored nothing, because an unfinished job has its unique key.</summary>
@@ -605,6 +613,14 @@ public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte
     /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    /// </summary>
+    public TimeSpan DefaultKeepFinished { get; init; }
 }
 
 public partial class LeaseClient
@@ -783,6 +799,14 @@ public sealed record SendOptions
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
 
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    /// </summary>
+    public TimeSpan DefaultKeepFinished { get; init; }
+
     /// <summary>An attachment that an upload has returned, or that was received. The default is none.</summary>
     public Attachment? Attachment { get; init; }
 }
@@ -825,6 +849,7 @@ public partial class QueueClient
                 Replace = Conversions.UnlessZero(options.Replace),
                 KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
                 RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
+                DefaultKeepFinished = Conversions.UnlessZero(Units.Of<ulong>("DefaultKeepFinished", options.DefaultKeepFinished, 1)),
             };
         });
         Wire.QueueEnqueueReply _reply = await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -945,6 +970,14 @@ public sealed record QueueSubmitOptions
     /// </summary>
     public DateTimeOffset? RunAt { get; init; }
 
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    /// </summary>
+    public TimeSpan DefaultKeepFinished { get; init; }
+
     /// <summary>An attachment that an upload has returned, or that was received. The default is none.</summary>
     public Attachment? Attachment { get; init; }
 }
@@ -987,6 +1020,7 @@ public partial class QueueClient
                 Replace = Conversions.UnlessZero(options.Replace),
                 KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
                 RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
+                DefaultKeepFinished = Conversions.UnlessZero(Units.Of<ulong>("DefaultKeepFinished", options.DefaultKeepFinished, 1)),
             };
         });
         return Conversions.DecodeQueueSubmission(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue_Submit, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent));
@@ -2163,6 +2197,14 @@ public sealed record DefineOptions
     /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     /// </summary>
     public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole
+    /// number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_endings.
+    /// </summary>
+    public TimeSpan DefaultKeepFinished { get; init; }
 }
 
 public partial class ScheduleClient
@@ -2203,6 +2245,7 @@ public partial class ScheduleClient
                 Unique = Conversions.UnlessEmpty(options.Unique),
                 Replace = Conversions.UnlessZero(options.Replace),
                 KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
+                DefaultKeepFinished = Conversions.UnlessZero(Units.Of<ulong>("DefaultKeepFinished", options.DefaultKeepFinished, 1)),
             };
         });
         return Conversions.DecodeScheduleReceipt(await Engine.AskAsync(Wire.Operations.ScheduleDefine, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
@@ -2287,6 +2330,7 @@ internal static partial class Conversions
         Replace = Conversions.UnlessZero(v.Replace),
         KeepFinished = v.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
         RunAt = v.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
+        DefaultKeepFinished = Conversions.UnlessZero(Units.Of<ulong>("DefaultKeepFinished", v.DefaultKeepFinished, 1)),
     };
 
     public static QueueDuplicate Decode(Wire.QueueDuplicate r) =>
@@ -2340,6 +2384,6 @@ internal static partial class Conversions
         new ScheduleReceipt() { NextAt = Conversions.Instant(r.NextAt), Warning = r.Warning };
 
     public static ScheduleInfo Decode(Wire.ScheduleInfo r) =>
-        new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } _someQueue ? _someQueue : "", Missed = r.Missed is { } _someMissed ? (ScheduleMissedPolicy)_someMissed : default(ScheduleMissedPolicy?), MaxAttempts = r.MaxAttempts is { } _someMaxAttempts ? _someMaxAttempts : default(uint), ExpiresAfter = r.ExpiresAfter is { } _someExpiresAfter ? Units.Time(_someExpiresAfter, 1) : default(TimeSpan), Priority = r.Priority is { } _somePriority ? _somePriority : default(int), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Replace = r.Replace is { } _someReplace ? _someReplace : default(bool), KeepFinished = r.KeepFinished is { } _someKeepFinished ? Units.Time(_someKeepFinished, 1) : default(TimeSpan?) };
+        new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } _someQueue ? _someQueue : "", Missed = r.Missed is { } _someMissed ? (ScheduleMissedPolicy)_someMissed : default(ScheduleMissedPolicy?), MaxAttempts = r.MaxAttempts is { } _someMaxAttempts ? _someMaxAttempts : default(uint), ExpiresAfter = r.ExpiresAfter is { } _someExpiresAfter ? Units.Time(_someExpiresAfter, 1) : default(TimeSpan), Priority = r.Priority is { } _somePriority ? _somePriority : default(int), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Replace = r.Replace is { } _someReplace ? _someReplace : default(bool), KeepFinished = r.KeepFinished is { } _someKeepFinished ? Units.Time(_someKeepFinished, 1) : default(TimeSpan?), DefaultKeepFinished = r.DefaultKeepFinished is { } _someDefaultKeepFinished ? Units.Time(_someDefaultKeepFinished, 1) : default(TimeSpan) };
 
 }

@@ -289,6 +289,12 @@ internal sealed record QueueEntry
 
     /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
     public uint? ExpiresAfterFraction { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -449,6 +455,12 @@ internal sealed record QueueSettlement
     /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
     /// </summary>
     public bool? Unstarted { get; init; }
+
+    /// <summary>
+    /// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    /// queue_undecodable_ms of such retries.
+    /// </summary>
+    public bool? Undecodable { get; init; }
 }
 
 internal static partial class Codecs
@@ -991,6 +1003,39 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>The fields of one entry that need job_endings.</summary>
+internal sealed record QueueEntryJobEndings
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueEntryJobEndings(Writer w, QueueEntryJobEndings v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.DefaultKeepFinished is not null);
+        if (v.DefaultKeepFinished is { } _defaultKeepFinished)
+        {
+            w.Field("default_keep_finished", "queue_keep_ms_max").U64(w.Within(_defaultKeepFinished, 1, Bounds.QueueKeepMsMax));
+        }
+    }
+
+    public static QueueEntryJobEndings ReadQueueEntryJobEndings(Reader r)
+    {
+        uint _index = r.U32();
+        ulong? _defaultKeepFinished = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        return new() { Index = _index, DefaultKeepFinished = _defaultKeepFinished };
+    }
+}
+
 /// <summary>The fields of one delivery that need job_control.</summary>
 internal sealed record QueueDeliveryJobControl
 {
@@ -1094,6 +1139,12 @@ internal sealed record QueueSettlementJobEndings
     /// For release. No handler has started the job, so its delivery does not count for the queue's rate.
     /// </summary>
     public bool? Unstarted { get; init; }
+
+    /// <summary>
+    /// For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    /// queue_undecodable_ms of such retries.
+    /// </summary>
+    public bool? Undecodable { get; init; }
 }
 
 internal static partial class Codecs
@@ -1106,13 +1157,19 @@ internal static partial class Codecs
         {
             w.Flag(_unstarted);
         }
+        w.Flag(v.Undecodable is not null);
+        if (v.Undecodable is { } _undecodable)
+        {
+            w.Flag(_undecodable);
+        }
     }
 
     public static QueueSettlementJobEndings ReadQueueSettlementJobEndings(Reader r)
     {
         uint _index = r.U32();
         bool? _unstarted = r.Flag() ? r.Flag() : null;
-        return new() { Index = _index, Unstarted = _unstarted };
+        bool? _undecodable = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, Unstarted = _unstarted, Undecodable = _undecodable };
     }
 }
 
@@ -1217,6 +1274,12 @@ internal sealed record QueueEnqueueRequest
 
     /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
     public uint? ExpiresAfterFraction { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -1225,94 +1288,99 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "queue_body_max is 65495, shared with route").Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
-        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Delay is not null);
+        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Delay is not null);
         if (v.Delay is { } _delay)
         {
             w.Field("delay", "queue_delay_secs_max").U64(w.Within(_delay, 0, Bounds.QueueDelaySecsMax));
         }
-        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Headers is not null);
         if (v.Headers is { } _headers)
         {
             w.Field("headers", "queue_headers_max", "queue_headers_bytes_max");
             w.U32((uint)_headers.Count);
             w.List(_headers, Bounds.QueueHeadersMax, Bounds.QueueHeadersBytesMax, WriteQueueHeader);
         }
-        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.MaxAttempts is not null);
         if (v.MaxAttempts is { } _maxAttempts)
         {
             w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
         }
-        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.ExpiresAfter is not null);
         if (v.ExpiresAfter is { } _expiresAfter)
         {
             w.Field("expires_after", "queue_delay_secs_max").U64(w.Within(_expiresAfter, 1, Bounds.QueueDelaySecsMax));
         }
-        if (v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Key is not null);
+        if (v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Key is not null);
         if (v.Key is { } _key)
         {
             w.Field("key", "queue_key_bytes_max").Text(_key, Bounds.QueueKeyBytesMax);
         }
-        if (v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Sequence is not null);
+        if (v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Sequence is not null);
         if (v.Sequence is { } _sequence)
         {
             w.Field("sequence", "").U64(_sequence);
         }
-        if (v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Buffered is not null);
         if (v.Buffered is { } _buffered)
         {
             w.Flag(_buffered);
         }
-        if (v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
         }
-        if (v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.KeyLifetime is not null);
+        if (v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.KeyLifetime is not null);
         if (v.KeyLifetime is { } _keyLifetime)
         {
             w.Field("key_lifetime", "queue_key_lifetime_secs_max").U64(w.Within(_keyLifetime, 1, Bounds.QueueKeyLifetimeSecsMax));
         }
-        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Priority is not null);
+        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
             w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
-        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Group is not null);
+        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Group is not null);
         if (v.Group is { } _group)
         {
             w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
         }
-        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Unique is not null);
+        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Unique is not null);
         if (v.Unique is { } _unique)
         {
             w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
         }
-        if (v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Replace is not null);
+        if (v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.Replace is not null);
         if (v.Replace is { } _replace)
         {
             w.Flag(_replace);
         }
-        if (v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.KeepFinished is not null);
         if (v.KeepFinished is { } _keepFinished)
         {
             w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
         }
-        if (v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.RunAt is not null);
+        if (v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.RunAt is not null);
         if (v.RunAt is { } _runAt)
         {
             w.Field("run_at", "").U64(_runAt);
         }
-        if (v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.DelayFraction is not null);
+        if (v.DelayFraction is not null || v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.DelayFraction is not null);
         if (v.DelayFraction is { } _delayFraction)
         {
             w.Field("delay_fraction", "").U32(w.Within(_delayFraction, 1, 999));
         }
-        if (v.ExpiresAfterFraction is not null) w.Flag(v.ExpiresAfterFraction is not null);
+        if (v.ExpiresAfterFraction is not null || v.DefaultKeepFinished is not null) w.Flag(v.ExpiresAfterFraction is not null);
         if (v.ExpiresAfterFraction is { } _expiresAfterFraction)
         {
             w.Field("expires_after_fraction", "").U32(w.Within(_expiresAfterFraction, 1, 999));
+        }
+        if (v.DefaultKeepFinished is not null) w.Flag(v.DefaultKeepFinished is not null);
+        if (v.DefaultKeepFinished is { } _defaultKeepFinished)
+        {
+            w.Field("default_keep_finished", "queue_keep_ms_max").U64(w.Within(_defaultKeepFinished, 1, Bounds.QueueKeepMsMax));
         }
     }
 
@@ -1337,7 +1405,8 @@ internal static partial class Codecs
         ulong? _runAt = r.More && r.Flag() ? r.U64() : null;
         uint? _delayFraction = r.More && r.Flag() ? r.Within(r.U32(), 1, 999) : null;
         uint? _expiresAfterFraction = r.More && r.Flag() ? r.Within(r.U32(), 1, 999) : null;
-        return new() { Route = _route, Body = _body, Delay = _delay, Headers = _headers, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Key = _key, Sequence = _sequence, Buffered = _buffered, Files = _files, KeyLifetime = _keyLifetime, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, RunAt = _runAt, DelayFraction = _delayFraction, ExpiresAfterFraction = _expiresAfterFraction };
+        ulong? _defaultKeepFinished = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        return new() { Route = _route, Body = _body, Delay = _delay, Headers = _headers, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Key = _key, Sequence = _sequence, Buffered = _buffered, Files = _files, KeyLifetime = _keyLifetime, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, RunAt = _runAt, DelayFraction = _delayFraction, ExpiresAfterFraction = _expiresAfterFraction, DefaultKeepFinished = _defaultKeepFinished };
     }
 }
 
@@ -1798,6 +1867,12 @@ internal static partial class Codecs
                 new QueueEntryJobControl { Index = index, Priority = one.Priority, Group = one.Group, Unique = one.Unique, Replace = one.Replace, KeepFinished = one.KeepFinished, RunAt = one.RunAt, DelayFraction = one.DelayFraction, ExpiresAfterFraction = one.ExpiresAfterFraction },
             _ => null,
         });
+        var _entriesJobEndings_split = Writer.Split(v.Entries, (item, index) => item switch
+        {
+            QueueEntry one when one.DefaultKeepFinished is not null =>
+                new QueueEntryJobEndings { Index = index, DefaultKeepFinished = one.DefaultKeepFinished },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("entries", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Entries.Count);
@@ -1812,34 +1887,41 @@ internal static partial class Codecs
         {
             w.Field("sequence", "").U64(_sequence);
         }
-        if (v.Buffered is not null || v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is not null || v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null || _entriesJobEndings_split is not null) w.Flag(v.Buffered is not null);
         if (v.Buffered is { } _buffered)
         {
             w.Flag(_buffered);
         }
-        if (v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null || _entriesJobEndings_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
         }
-        if (v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null || _entriesJobEndings_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
         }
-        if (v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.KeyLifetime is not null);
+        if (v.KeyLifetime is not null || _entriesJobControl_split is not null || _entriesJobEndings_split is not null) w.Flag(v.KeyLifetime is not null);
         if (v.KeyLifetime is { } _keyLifetime)
         {
             w.Field("key_lifetime", "queue_key_lifetime_secs_max").U64(w.Within(_keyLifetime, 1, Bounds.QueueKeyLifetimeSecsMax));
         }
-        if (_entriesJobControl_split is not null) w.Flag(_entriesJobControl_split is not null);
+        if (_entriesJobControl_split is not null || _entriesJobEndings_split is not null) w.Flag(_entriesJobControl_split is not null);
         if (_entriesJobControl_split is { } _entriesJobControl)
         {
             w.Field("entries_job_control", "queue_batch_max", "record_value_max");
             w.U32((uint)_entriesJobControl.Count);
             w.List(_entriesJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueEntryJobControl);
+        }
+        if (_entriesJobEndings_split is not null) w.Flag(_entriesJobEndings_split is not null);
+        if (_entriesJobEndings_split is { } _entriesJobEndings)
+        {
+            w.Field("entries_job_endings", "queue_batch_max", "record_value_max");
+            w.U32((uint)_entriesJobEndings.Count);
+            w.List(_entriesJobEndings, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueEntryJobEndings);
         }
     }
 
@@ -1862,6 +1944,18 @@ internal static partial class Codecs
                 (item, later) => item switch
                 {
                     QueueEntry one => one with { Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished, RunAt = later.RunAt, DelayFraction = later.DelayFraction, ExpiresAfterFraction = later.ExpiresAfterFraction },
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _entries = r.Merge(
+                _entries,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueEntryJobEndings),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueEntry one => one with { DefaultKeepFinished = later.DefaultKeepFinished },
                     _ => null,
                 });
         }
@@ -2167,8 +2261,8 @@ internal static partial class Codecs
         });
         var _settlementsJobEndings_split = Writer.Split(v.Settlements, (item, index) => item switch
         {
-            QueueSettlement one when one.Unstarted is not null =>
-                new QueueSettlementJobEndings { Index = index, Unstarted = one.Unstarted },
+            QueueSettlement one when one.Unstarted is not null || one.Undecodable is not null =>
+                new QueueSettlementJobEndings { Index = index, Unstarted = one.Unstarted, Undecodable = one.Undecodable },
             _ => null,
         });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
@@ -2219,11 +2313,11 @@ internal static partial class Codecs
         {
             _settlements = r.Merge(
                 _settlements,
-                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobEndings),
+                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobEndings),
                 later => later.Index,
                 (item, later) => item switch
                 {
-                    QueueSettlement one => one with { Unstarted = later.Unstarted },
+                    QueueSettlement one => one with { Unstarted = later.Unstarted, Undecodable = later.Undecodable },
                     _ => null,
                 });
         }
@@ -3229,7 +3323,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl),
+        Needs = request => (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl) | (request.DefaultKeepFinished is null ? 0 : Capability.JobEndings),
         Request = new(Codecs.WriteQueueEnqueueRequest, Codecs.ReadQueueEnqueueRequest),
         Reply = new(Codecs.WriteQueueEnqueueReply, Codecs.ReadQueueEnqueueReply),
     };
@@ -3360,7 +3454,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DefaultKeepFinished: not null }) ? Capability.JobEndings : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteQueueEnqueueBatchRequest, Codecs.ReadQueueEnqueueBatchRequest),
         Reply = new(Codecs.WriteQueueEnqueueBatchReply, Codecs.ReadQueueEnqueueBatchReply),
     };
@@ -3421,7 +3515,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0),
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };
@@ -3628,7 +3722,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl | (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl),
+        Needs = request => Capability.JobControl | (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl) | (request.DefaultKeepFinished is null ? 0 : Capability.JobEndings),
         Request = new(Codecs.WriteQueueEnqueueRequest, Codecs.ReadQueueEnqueueRequest),
         Reply = new(Codecs.WriteQueueEnqueueReply, Codecs.ReadQueueEnqueueReply),
     };
@@ -3647,7 +3741,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.JobControl | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DefaultKeepFinished: not null }) ? Capability.JobEndings : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteQueueEnqueueBatchRequest, Codecs.ReadQueueEnqueueBatchRequest),
         Reply = new(Codecs.WriteQueueEnqueueBatchReply, Codecs.ReadQueueEnqueueBatchReply),
     };

@@ -138,6 +138,12 @@ internal sealed record ScheduleInfo
     /// milliseconds, at most queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -277,6 +283,39 @@ internal static partial class Codecs
         bool? _replace = r.Flag() ? r.Flag() : null;
         ulong? _keepFinished = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
         return new() { Index = _index, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished };
+    }
+}
+
+/// <summary>The fields of one info that need job_endings.</summary>
+internal sealed record ScheduleInfoJobEndings
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteScheduleInfoJobEndings(Writer w, ScheduleInfoJobEndings v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.DefaultKeepFinished is not null);
+        if (v.DefaultKeepFinished is { } _defaultKeepFinished)
+        {
+            w.Field("default_keep_finished", "queue_keep_ms_max").U64(w.Within(_defaultKeepFinished, 1, Bounds.QueueKeepMsMax));
+        }
+    }
+
+    public static ScheduleInfoJobEndings ReadScheduleInfoJobEndings(Reader r)
+    {
+        uint _index = r.U32();
+        ulong? _defaultKeepFinished = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        return new() { Index = _index, DefaultKeepFinished = _defaultKeepFinished };
     }
 }
 
@@ -764,6 +803,12 @@ internal sealed record ScheduleDefineRequest
     /// milliseconds, at most queue_keep_ms_max.
     /// </summary>
     public ulong? KeepFinished { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    /// to queue_keep_ms_max.
+    /// </summary>
+    public ulong? DefaultKeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -793,40 +838,45 @@ internal static partial class Codecs
         {
             w.Flag(_single);
         }
-        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.MaxAttempts is not null);
         if (v.MaxAttempts is { } _maxAttempts)
         {
             w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
         }
-        if (v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.ExpiresAfter is not null);
         if (v.ExpiresAfter is { } _expiresAfter)
         {
             w.Field("expires_after", "queue_keep_ms_max").U64(w.Within(_expiresAfter, 1, Bounds.QueueKeepMsMax));
         }
-        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Priority is not null);
+        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.Priority is not null);
         if (v.Priority is { } _priority)
         {
             w.Field("priority", "queue_priority_max").I32(w.Within(_priority, -100, Bounds.QueuePriorityMax));
         }
-        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Group is not null);
+        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.Group is not null);
         if (v.Group is { } _group)
         {
             w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
         }
-        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Unique is not null);
+        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.Unique is not null);
         if (v.Unique is { } _unique)
         {
             w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
         }
-        if (v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Replace is not null);
+        if (v.Replace is not null || v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.Replace is not null);
         if (v.Replace is { } _replace)
         {
             w.Flag(_replace);
         }
-        if (v.KeepFinished is not null) w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is not null || v.DefaultKeepFinished is not null) w.Flag(v.KeepFinished is not null);
         if (v.KeepFinished is { } _keepFinished)
         {
             w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+        if (v.DefaultKeepFinished is not null) w.Flag(v.DefaultKeepFinished is not null);
+        if (v.DefaultKeepFinished is { } _defaultKeepFinished)
+        {
+            w.Field("default_keep_finished", "queue_keep_ms_max").U64(w.Within(_defaultKeepFinished, 1, Bounds.QueueKeepMsMax));
         }
     }
 
@@ -846,7 +896,8 @@ internal static partial class Codecs
         string? _unique = r.More && r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         bool? _replace = r.More && r.Flag() ? r.Flag() : null;
         ulong? _keepFinished = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
-        return new() { Route = _route, Cron = _cron, Payload = _payload, Queue = _queue, Missed = _missed, TimeZone = _timeZone, Single = _single, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished };
+        ulong? _defaultKeepFinished = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        return new() { Route = _route, Cron = _cron, Payload = _payload, Queue = _queue, Missed = _missed, TimeZone = _timeZone, Single = _single, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, DefaultKeepFinished = _defaultKeepFinished };
     }
 }
 
@@ -936,6 +987,12 @@ internal static partial class Codecs
                 new ScheduleInfoJobControl { Index = index, MaxAttempts = one.MaxAttempts, ExpiresAfter = one.ExpiresAfter, Priority = one.Priority, Group = one.Group, Unique = one.Unique, Replace = one.Replace, KeepFinished = one.KeepFinished },
             _ => null,
         });
+        var _schedulesJobEndings_split = Writer.Split(v.Schedules, (item, index) => item switch
+        {
+            ScheduleInfo one when one.DefaultKeepFinished is not null =>
+                new ScheduleInfoJobEndings { Index = index, DefaultKeepFinished = one.DefaultKeepFinished },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -944,12 +1001,19 @@ internal static partial class Codecs
         w.Field("schedules", "schedule_list_page_max", "reply_value_max");
         w.U32((uint)v.Schedules.Count);
         w.List(v.Schedules, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, WriteScheduleInfo);
-        if (_schedulesJobControl_split is not null) w.Flag(_schedulesJobControl_split is not null);
+        if (_schedulesJobControl_split is not null || _schedulesJobEndings_split is not null) w.Flag(_schedulesJobControl_split is not null);
         if (_schedulesJobControl_split is { } _schedulesJobControl)
         {
             w.Field("schedules_job_control", "schedule_list_page_max", "reply_value_max");
             w.U32((uint)_schedulesJobControl.Count);
             w.List(_schedulesJobControl, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, WriteScheduleInfoJobControl);
+        }
+        if (_schedulesJobEndings_split is not null) w.Flag(_schedulesJobEndings_split is not null);
+        if (_schedulesJobEndings_split is { } _schedulesJobEndings)
+        {
+            w.Field("schedules_job_endings", "schedule_list_page_max", "reply_value_max");
+            w.U32((uint)_schedulesJobEndings.Count);
+            w.List(_schedulesJobEndings, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, WriteScheduleInfoJobEndings);
         }
     }
 
@@ -967,6 +1031,18 @@ internal static partial class Codecs
                 (item, later) => item switch
                 {
                     ScheduleInfo one => one with { MaxAttempts = later.MaxAttempts, ExpiresAfter = later.ExpiresAfter, Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished },
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _schedules = r.Merge(
+                _schedules,
+                r => r.List(r.U32(), 5, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ReadScheduleInfoJobEndings),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    ScheduleInfo one => one with { DefaultKeepFinished = later.DefaultKeepFinished },
                     _ => null,
                 });
         }
@@ -1189,7 +1265,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Schedule.ParseRoute(text),
-        Needs = request => Capability.ScheduleJobs | (request.MaxAttempts is null ? 0 : Capability.JobControl) | (request.ExpiresAfter is null ? 0 : Capability.JobControl) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl),
+        Needs = request => Capability.ScheduleJobs | (request.MaxAttempts is null ? 0 : Capability.JobControl) | (request.ExpiresAfter is null ? 0 : Capability.JobControl) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.DefaultKeepFinished is null ? 0 : Capability.JobEndings),
         Request = new(Codecs.WriteScheduleDefineRequest, Codecs.ReadScheduleDefineRequest),
         Reply = new(Codecs.WriteScheduleDefineReply, Codecs.ReadScheduleDefineReply),
     };

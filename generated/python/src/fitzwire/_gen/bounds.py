@@ -571,6 +571,9 @@ QUEUE_ATTEMPTS_MAX: Final = 0
 QUEUE_UNCONFIRMED_MAX: Final = 3
 """Unconfirmed retries, per message."""
 
+QUEUE_UNDECODABLE_MS: Final = 3600000
+"""Ms, per job without a limit of attempts that its workers cannot decode."""
+
 QUEUE_LENIENT_LOSSES: Final = 0
 """0 for off, 1 for on, per loss on a message's last attempt."""
 

@@ -74,6 +74,8 @@ def parse_queue_entry(v: Any) -> QueueEntry:
         given["keep_finished"] = int(v["keep_finished"]) / 1000
     if "run_at" in v:
         given["run_at"] = _decode_instant(int(v["run_at"]))
+    if "default_keep_finished" in v:
+        given["default_keep_finished"] = int(v["default_keep_finished"]) / 1000
     return QueueEntry(**given)
 
 
@@ -267,6 +269,7 @@ def show_schedule_info(r: ScheduleInfo) -> Any:
         "unique": r.unique,
         "replace": str(r.replace).lower(),
         "keep_finished": None if r.keep_finished is None else str(round(r.keep_finished * 1000)),
+        "default_keep_finished": str(round(r.default_keep_finished * 1000)),
     }
 
 
@@ -329,6 +332,8 @@ async def call_Queue_send(client: Client, v: dict[str, Any]) -> Any:
         given["keep_finished"] = int(v["keep_finished"]) / 1000
     if "run_at" in v:
         given["run_at"] = _decode_instant(int(v["run_at"]))
+    if "default_keep_finished" in v:
+        given["default_keep_finished"] = int(v["default_keep_finished"]) / 1000
     r = await client.queue.send(**given)
     return str(r)
 
@@ -367,6 +372,8 @@ async def call_Queue_submit(client: Client, v: dict[str, Any]) -> Any:
         given["keep_finished"] = int(v["keep_finished"]) / 1000
     if "run_at" in v:
         given["run_at"] = _decode_instant(int(v["run_at"]))
+    if "default_keep_finished" in v:
+        given["default_keep_finished"] = int(v["default_keep_finished"]) / 1000
     return show_queue_submission(await client.queue.submit(**given))
 
 
@@ -699,6 +706,8 @@ async def call_Schedule_define(client: Client, v: dict[str, Any]) -> Any:
         given["replace"] = v["replace"] == "true"
     if "keep_finished" in v:
         given["keep_finished"] = int(v["keep_finished"]) / 1000
+    if "default_keep_finished" in v:
+        given["default_keep_finished"] = int(v["default_keep_finished"]) / 1000
     return show_schedule_receipt(await client.schedule.define(**given))
 
 

@@ -245,6 +245,31 @@ def read_commit_part_job_control(r: Reader) -> CommitPartJobControl:
 
 
 @dataclass(slots=True, kw_only=True)
+class CommitPartJobEndings:
+    """The fields of one part that need job_endings."""
+
+    index: int
+    """The item, from 0."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
+
+
+def write_commit_part_job_endings(w: Writer, v: CommitPartJobEndings) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.default_keep_finished is not None)
+    if v.default_keep_finished is not None:
+        w.field("default_keep_finished", "queue_keep_ms_max").u64(w.within(v.default_keep_finished, 1, QUEUE_KEEP_MS_MAX))
+
+
+def read_commit_part_job_endings(r: Reader) -> CommitPartJobEndings:
+    _index = r.u32()
+    _default_keep_finished = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    return CommitPartJobEndings(index=_index, default_keep_finished=_default_keep_finished)
+
+
+@dataclass(slots=True, kw_only=True)
 class CommitPartPut:
     """Set the value of a key. The result is its version."""
 
@@ -451,6 +476,10 @@ class CommitPartSend:
     """Added to the delay; in milliseconds, 1 to 999."""
     expires_after_fraction: int | None = None
     """Added to expires_after; in milliseconds, 1 to 999."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
 
 
 def write_commit_part_send(w: Writer, v: CommitPartSend) -> None:
@@ -700,6 +729,11 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         if isinstance(item, CommitPartAppend) and (item.headers is not None):
             _parts_stream_control.append(CommitPartStreamControl(index=index, headers=item.headers))
     _parts_stream_control = _parts_stream_control or None
+    _parts_job_endings: list[CommitPartJobEndings] | None = []
+    for index, item in enumerate(v.parts):
+        if isinstance(item, CommitPartSend) and (item.default_keep_finished is not None):
+            _parts_job_endings.append(CommitPartJobEndings(index=index, default_keep_finished=item.default_keep_finished))
+    _parts_job_endings = _parts_job_endings or None
     w.field("parts", "commit_parts_max", "record_value_max")
     w.u32(len(v.parts))
     w.items(v.parts, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part)
@@ -712,25 +746,32 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_commit_file)
-    elif v.upload is not None or _parts_job_control is not None or _parts_stream_control is not None:
+    elif v.upload is not None or _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
-    elif _parts_job_control is not None or _parts_stream_control is not None:
+    elif _parts_job_control is not None or _parts_stream_control is not None or _parts_job_endings is not None:
         w.flag(False)
     if _parts_job_control is not None:
         w.flag(True)
         w.field("parts_job_control", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_job_control))
         w.items(_parts_job_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_control)
-    elif _parts_stream_control is not None:
+    elif _parts_stream_control is not None or _parts_job_endings is not None:
         w.flag(False)
     if _parts_stream_control is not None:
         w.flag(True)
         w.field("parts_stream_control", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_stream_control))
         w.items(_parts_stream_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_stream_control)
+    elif _parts_job_endings is not None:
+        w.flag(False)
+    if _parts_job_endings is not None:
+        w.flag(True)
+        w.field("parts_job_endings", "commit_parts_max", "record_value_max")
+        w.u32(len(_parts_job_endings))
+        w.items(_parts_job_endings, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_endings)
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
@@ -780,6 +821,12 @@ def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
                 item.headers = later.headers
             else:
                 r.absent(later.headers)
+    if r.more and r.flag():
+        for later, item in r.later(_parts, lambda: r.items(r.u32(), 5, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part_job_endings)):
+            if isinstance(item, CommitPartSend):
+                item.default_keep_finished = later.default_keep_finished
+            else:
+                r.absent(later.default_keep_finished)
     return CommitApplyRequest(parts=_parts, fence=_fence, wait=_wait, files=_files, upload=_upload)
 
 
@@ -846,7 +893,7 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
     waits_for_writer=True,
     subject=lambda _: "",
     check=lambda _: None,
-    needs=lambda request: Capability.COMMITS | (Capability.STREAM_CONTROL if any(isinstance(item, CommitPartAppend) and item.headers is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0) | (Capability.KV_CONTROL if any(isinstance(item, CommitPartIncrement) for item in request.parts) else 0),
+    needs=lambda request: Capability.COMMITS | (Capability.STREAM_CONTROL if any(isinstance(item, CommitPartAppend) and item.headers is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_ENDINGS if any(isinstance(item, CommitPartSend) and item.default_keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0) | (Capability.KV_CONTROL if any(isinstance(item, CommitPartIncrement) for item in request.parts) else 0),
     request=Codec(write=write_commit_apply_request, read=read_commit_apply_request),
     reply=Codec(write=write_commit_apply_reply, read=read_commit_apply_reply),
 )

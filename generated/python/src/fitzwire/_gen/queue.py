@@ -259,6 +259,10 @@ class QueueEntry:
     """Added to the delay; in milliseconds, 1 to 999."""
     expires_after_fraction: int | None = None
     """Added to expires_after; in milliseconds, 1 to 999."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
 
 
 def write_queue_entry(w: Writer, v: QueueEntry) -> None:
@@ -386,6 +390,10 @@ class QueueSettlement:
     """For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes."""
     unstarted: bool | None = None
     """For release. No handler has started the job, so its delivery does not count for the queue's rate."""
+    undecodable: bool | None = None
+    """For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    queue_undecodable_ms of such retries.
+    """
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -849,6 +857,31 @@ def read_queue_entry_job_control(r: Reader) -> QueueEntryJobControl:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueEntryJobEndings:
+    """The fields of one entry that need job_endings."""
+
+    index: int
+    """The item, from 0."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
+
+
+def write_queue_entry_job_endings(w: Writer, v: QueueEntryJobEndings) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.default_keep_finished is not None)
+    if v.default_keep_finished is not None:
+        w.field("default_keep_finished", "queue_keep_ms_max").u64(w.within(v.default_keep_finished, 1, QUEUE_KEEP_MS_MAX))
+
+
+def read_queue_entry_job_endings(r: Reader) -> QueueEntryJobEndings:
+    _index = r.u32()
+    _default_keep_finished = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    return QueueEntryJobEndings(index=_index, default_keep_finished=_default_keep_finished)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueDeliveryJobControl:
     """The fields of one delivery that need job_control."""
 
@@ -927,6 +960,10 @@ class QueueSettlementJobEndings:
     """The item, from 0."""
     unstarted: bool | None = None
     """For release. No handler has started the job, so its delivery does not count for the queue's rate."""
+    undecodable: bool | None = None
+    """For retry. The worker cannot decode the body, so a job without a limit of attempts becomes a dead letter after
+    queue_undecodable_ms of such retries.
+    """
 
 
 def write_queue_settlement_job_endings(w: Writer, v: QueueSettlementJobEndings) -> None:
@@ -934,12 +971,16 @@ def write_queue_settlement_job_endings(w: Writer, v: QueueSettlementJobEndings) 
     w.flag(v.unstarted is not None)
     if v.unstarted is not None:
         w.flag(v.unstarted)
+    w.flag(v.undecodable is not None)
+    if v.undecodable is not None:
+        w.flag(v.undecodable)
 
 
 def read_queue_settlement_job_endings(r: Reader) -> QueueSettlementJobEndings:
     _index = r.u32()
     _unstarted = r.flag() if r.flag() else None
-    return QueueSettlementJobEndings(index=_index, unstarted=_unstarted)
+    _undecodable = r.flag() if r.flag() else None
+    return QueueSettlementJobEndings(index=_index, unstarted=_unstarted, undecodable=_undecodable)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1012,6 +1053,10 @@ class QueueEnqueueRequest:
     """Added to the delay; in milliseconds, 1 to 999."""
     expires_after_fraction: int | None = None
     """Added to expires_after; in milliseconds, 1 to 999."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
@@ -1020,90 +1065,95 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
     if v.delay is not None:
         w.flag(True)
         w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
-    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.headers is not None:
         w.flag(True)
         w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
         w.u32(len(v.headers))
         w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
-    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.max_attempts is not None:
         w.flag(True)
         w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
-    elif v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.expires_after is not None:
         w.flag(True)
         w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
-    elif v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.key is not None:
         w.flag(True)
         w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
-    elif v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.sequence is not None:
         w.flag(True)
         w.field("sequence", "").u64(v.sequence)
-    elif v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.buffered is not None:
         w.flag(True)
         w.flag(v.buffered)
-    elif v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
-    elif v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.key_lifetime is not None:
         w.flag(True)
         w.field("key_lifetime", "queue_key_lifetime_secs_max").u64(w.within(v.key_lifetime, 1, QUEUE_KEY_LIFETIME_SECS_MAX))
-    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.priority is not None:
         w.flag(True)
         w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
-    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.group is not None:
         w.flag(True)
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
-    elif v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.unique is not None:
         w.flag(True)
         w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
-    elif v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.replace is not None:
         w.flag(True)
         w.flag(v.replace)
-    elif v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.keep_finished is not None:
         w.flag(True)
         w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
-    elif v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.run_at is not None:
         w.flag(True)
         w.field("run_at", "").u64(v.run_at)
-    elif v.delay_fraction is not None or v.expires_after_fraction is not None:
+    elif v.delay_fraction is not None or v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.delay_fraction is not None:
         w.flag(True)
         w.field("delay_fraction", "").u32(w.within(v.delay_fraction, 1, 999))
-    elif v.expires_after_fraction is not None:
+    elif v.expires_after_fraction is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.expires_after_fraction is not None:
         w.flag(True)
         w.field("expires_after_fraction", "").u32(w.within(v.expires_after_fraction, 1, 999))
+    elif v.default_keep_finished is not None:
+        w.flag(False)
+    if v.default_keep_finished is not None:
+        w.flag(True)
+        w.field("default_keep_finished", "queue_keep_ms_max").u64(w.within(v.default_keep_finished, 1, QUEUE_KEEP_MS_MAX))
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
@@ -1126,6 +1176,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     _run_at = r.u64() if r.more and r.flag() else None
     _delay_fraction = r.within(r.u32(), 1, 999) if r.more and r.flag() else None
     _expires_after_fraction = r.within(r.u32(), 1, 999) if r.more and r.flag() else None
+    _default_keep_finished = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
     return QueueEnqueueRequest(
         route=_route,
         body=_body,
@@ -1146,6 +1197,7 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
         run_at=_run_at,
         delay_fraction=_delay_fraction,
         expires_after_fraction=_expires_after_fraction,
+        default_keep_finished=_default_keep_finished,
     )
 
 
@@ -1497,6 +1549,11 @@ def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) ->
         if item.priority is not None or item.group is not None or item.unique is not None or item.replace is not None or item.keep_finished is not None or item.run_at is not None or item.delay_fraction is not None or item.expires_after_fraction is not None:
             _entries_job_control.append(QueueEntryJobControl(index=index, priority=item.priority, group=item.group, unique=item.unique, replace=item.replace, keep_finished=item.keep_finished, run_at=item.run_at, delay_fraction=item.delay_fraction, expires_after_fraction=item.expires_after_fraction))
     _entries_job_control = _entries_job_control or None
+    _entries_job_endings: list[QueueEntryJobEndings] | None = []
+    for index, item in enumerate(v.entries):
+        if item.default_keep_finished is not None:
+            _entries_job_endings.append(QueueEntryJobEndings(index=index, default_keep_finished=item.default_keep_finished))
+    _entries_job_endings = _entries_job_endings or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("entries", "queue_batch_max", "record_value_max")
     w.u32(len(v.entries))
@@ -1510,30 +1567,37 @@ def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) ->
     if v.buffered is not None:
         w.flag(True)
         w.flag(v.buffered)
-    elif v.files is not None or v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None:
+    elif v.files is not None or v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None or _entries_job_endings is not None:
         w.flag(False)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
-    elif v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None:
+    elif v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None or _entries_job_endings is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
-    elif v.key_lifetime is not None or _entries_job_control is not None:
+    elif v.key_lifetime is not None or _entries_job_control is not None or _entries_job_endings is not None:
         w.flag(False)
     if v.key_lifetime is not None:
         w.flag(True)
         w.field("key_lifetime", "queue_key_lifetime_secs_max").u64(w.within(v.key_lifetime, 1, QUEUE_KEY_LIFETIME_SECS_MAX))
-    elif _entries_job_control is not None:
+    elif _entries_job_control is not None or _entries_job_endings is not None:
         w.flag(False)
     if _entries_job_control is not None:
         w.flag(True)
         w.field("entries_job_control", "queue_batch_max", "record_value_max")
         w.u32(len(_entries_job_control))
         w.items(_entries_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_entry_job_control)
+    elif _entries_job_endings is not None:
+        w.flag(False)
+    if _entries_job_endings is not None:
+        w.flag(True)
+        w.field("entries_job_endings", "queue_batch_max", "record_value_max")
+        w.u32(len(_entries_job_endings))
+        w.items(_entries_job_endings, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_entry_job_endings)
 
 
 def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
@@ -1555,6 +1619,9 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
             item.run_at = later.run_at
             item.delay_fraction = later.delay_fraction
             item.expires_after_fraction = later.expires_after_fraction
+    if r.more and r.flag():
+        for later, item in r.later(_entries, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry_job_endings)):
+            item.default_keep_finished = later.default_keep_finished
     return QueueEnqueueBatchRequest(
         route=_route,
         entries=_entries,
@@ -1795,8 +1862,8 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
     _settlements_job_control = _settlements_job_control or None
     _settlements_job_endings: list[QueueSettlementJobEndings] | None = []
     for index, item in enumerate(v.settlements):
-        if item.unstarted is not None:
-            _settlements_job_endings.append(QueueSettlementJobEndings(index=index, unstarted=item.unstarted))
+        if item.unstarted is not None or item.undecodable is not None:
+            _settlements_job_endings.append(QueueSettlementJobEndings(index=index, unstarted=item.unstarted, undecodable=item.undecodable))
     _settlements_job_endings = _settlements_job_endings or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
@@ -1831,8 +1898,9 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
         for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_control)):
             item.result = later.result
     if r.more and r.flag():
-        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_endings)):
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_endings)):
             item.unstarted = later.unstarted
+            item.undecodable = later.undecodable
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
@@ -2624,7 +2692,7 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: (0 if request.delay_fraction is None else Capability.JOB_CONTROL) | (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.expires_after_fraction is None else Capability.JOB_CONTROL) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS) | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL) | (0 if request.run_at is None else Capability.JOB_CONTROL),
+    needs=lambda request: (0 if request.delay_fraction is None else Capability.JOB_CONTROL) | (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.expires_after_fraction is None else Capability.JOB_CONTROL) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS) | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL) | (0 if request.run_at is None else Capability.JOB_CONTROL) | (0 if request.default_keep_finished is None else Capability.JOB_ENDINGS),
     request=Codec(write=write_queue_enqueue_request, read=read_queue_enqueue_request),
     reply=Codec(write=write_queue_enqueue_reply, read=read_queue_enqueue_reply),
 )
@@ -2739,7 +2807,7 @@ QUEUE_ENQUEUE_BATCH: Final[Operation[QueueEnqueueBatchRequest, QueueEnqueueBatch
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (Capability.JOB_CONTROL if any(item.priority is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.group is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.unique is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.replace is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.keep_finished is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.run_at is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.delay_fraction is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.expires_after_fraction is not None for item in request.entries) else 0),
+    needs=lambda request: Capability.JOBS | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (Capability.JOB_CONTROL if any(item.priority is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.group is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.unique is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.replace is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.keep_finished is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.run_at is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.delay_fraction is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.expires_after_fraction is not None for item in request.entries) else 0) | (Capability.JOB_ENDINGS if any(item.default_keep_finished is not None for item in request.entries) else 0),
     request=Codec(write=write_queue_enqueue_batch_request, read=read_queue_enqueue_batch_request),
     reply=Codec(write=write_queue_enqueue_batch_reply, read=read_queue_enqueue_batch_reply),
 )
@@ -2794,7 +2862,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0),
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )

@@ -28,7 +28,7 @@ from .queue_methods import (
 class BlockingQueueMethods(Domain):
     """The generated methods of the blocking queue client."""
 
-    def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
+    def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, default_keep_finished: Seconds | timedelta | None = 0, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -81,12 +81,16 @@ class BlockingQueueMethods(Domain):
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
-        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
+        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, default_keep_finished=default_keep_finished, attachment=attachment))
 
-    def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+    def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, default_keep_finished: Seconds | timedelta | None = 0, attachment: Attachment | None = None) -> QueueSubmission:
         """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
         used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
         capability job_control.
@@ -139,10 +143,14 @@ class BlockingQueueMethods(Domain):
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
-        return self._connection.run(lambda _client: _client.queue.submit(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
+        return self._connection.run(lambda _client: _client.queue.submit(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, default_keep_finished=default_keep_finished, attachment=attachment))
 
     def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart

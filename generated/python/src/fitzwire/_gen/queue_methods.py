@@ -169,6 +169,12 @@ class QueueEntry:
     """When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
     The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     """
+    default_keep_finished: Seconds | timedelta = 0
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+    of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    job_endings.
+    """
 
     if TYPE_CHECKING:
 
@@ -185,6 +191,7 @@ class QueueEntry:
             replace: bool | None = ...,
             keep_finished: Seconds | timedelta | None = ...,
             run_at: Instant | None = ...,
+            default_keep_finished: Seconds | timedelta | None = ...,
         ) -> None: ...
 
     def __post_init__(self) -> None:
@@ -204,6 +211,8 @@ class QueueEntry:
             object.__setattr__(self, "unique", "")
         if self.replace is None:  # pyright: ignore[reportUnnecessaryComparison]
             object.__setattr__(self, "replace", False)
+        if self.default_keep_finished is None:  # pyright: ignore[reportUnnecessaryComparison]
+            object.__setattr__(self, "default_keep_finished", 0)
 
 
 def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
@@ -224,6 +233,7 @@ def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
         replace=v.replace or None,
         keep_finished=None if v.keep_finished is None else _encode_duration("keep_finished", v.keep_finished, 1),
         run_at=None if v.run_at is None else _encode_instant("run_at", v.run_at),
+        default_keep_finished=_encode_duration("default_keep_finished", v.default_keep_finished, 1) or None,
     )
 
 
@@ -629,7 +639,7 @@ class QueueMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, default_keep_finished: Seconds | timedelta | None = 0, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -682,6 +692,10 @@ class QueueMethods:
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
@@ -707,11 +721,12 @@ class QueueMethods:
                 replace=replace or None,
                 keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
                 run_at=None if run_at is None else _encode_instant("run_at", run_at),
+                default_keep_finished=_encode_duration("default_keep_finished", (0 if default_keep_finished is None else default_keep_finished), 1) or None,
             )
         _reply = await _ask_sending(self._engine, QUEUE_ENQUEUE, _request, attachment)
         return _reply.message_id
 
-    async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+    async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta | None = 0, headers: Mapping[str, str] | None = NO_ENTRIES, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, key: str | None = "", sequence: int | None = 0, buffered: bool | None = False, key_lifetime: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, default_keep_finished: Seconds | timedelta | None = 0, attachment: Attachment | None = None) -> QueueSubmission:
         """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
         used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
         capability job_control.
@@ -764,6 +779,10 @@ class QueueMethods:
         run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
         milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
@@ -789,6 +808,7 @@ class QueueMethods:
                 replace=replace or None,
                 keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
                 run_at=None if run_at is None else _encode_instant("run_at", run_at),
+                default_keep_finished=_encode_duration("default_keep_finished", (0 if default_keep_finished is None else default_keep_finished), 1) or None,
             )
         return _queue_submission_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_as_SUBMIT, _request, attachment))
 

@@ -128,6 +128,10 @@ class ScheduleInfo:
     """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
     milliseconds, at most queue_keep_ms_max.
     """
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
 
 
 def write_schedule_info(w: Writer, v: ScheduleInfo) -> None:
@@ -247,6 +251,31 @@ def read_schedule_info_job_control(r: Reader) -> ScheduleInfoJobControl:
         replace=_replace,
         keep_finished=_keep_finished,
     )
+
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleInfoJobEndings:
+    """The fields of one info that need job_endings."""
+
+    index: int
+    """The item, from 0."""
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
+
+
+def write_schedule_info_job_endings(w: Writer, v: ScheduleInfoJobEndings) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.default_keep_finished is not None)
+    if v.default_keep_finished is not None:
+        w.field("default_keep_finished", "queue_keep_ms_max").u64(w.within(v.default_keep_finished, 1, QUEUE_KEEP_MS_MAX))
+
+
+def read_schedule_info_job_endings(r: Reader) -> ScheduleInfoJobEndings:
+    _index = r.u32()
+    _default_keep_finished = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    return ScheduleInfoJobEndings(index=_index, default_keep_finished=_default_keep_finished)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -613,6 +642,10 @@ class ScheduleDefineRequest:
     """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
     milliseconds, at most queue_keep_ms_max.
     """
+    default_keep_finished: int | None = None
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished; in milliseconds, 1
+    to queue_keep_ms_max.
+    """
 
 
 def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
@@ -634,36 +667,41 @@ def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
     if v.max_attempts is not None:
         w.flag(True)
         w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
-    elif v.expires_after is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+    elif v.expires_after is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.expires_after is not None:
         w.flag(True)
         w.field("expires_after", "queue_keep_ms_max").u64(w.within(v.expires_after, 1, QUEUE_KEEP_MS_MAX))
-    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.priority is not None:
         w.flag(True)
         w.field("priority", "queue_priority_max").i32(w.within(v.priority, -100, QUEUE_PRIORITY_MAX))
-    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.group is not None:
         w.flag(True)
         w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
-    elif v.unique is not None or v.replace is not None or v.keep_finished is not None:
+    elif v.unique is not None or v.replace is not None or v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.unique is not None:
         w.flag(True)
         w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
-    elif v.replace is not None or v.keep_finished is not None:
+    elif v.replace is not None or v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.replace is not None:
         w.flag(True)
         w.flag(v.replace)
-    elif v.keep_finished is not None:
+    elif v.keep_finished is not None or v.default_keep_finished is not None:
         w.flag(False)
     if v.keep_finished is not None:
         w.flag(True)
         w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+    elif v.default_keep_finished is not None:
+        w.flag(False)
+    if v.default_keep_finished is not None:
+        w.flag(True)
+        w.field("default_keep_finished", "queue_keep_ms_max").u64(w.within(v.default_keep_finished, 1, QUEUE_KEEP_MS_MAX))
 
 
 def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
@@ -681,6 +719,7 @@ def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.more and r.flag() else None
     _replace = r.flag() if r.more and r.flag() else None
     _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
+    _default_keep_finished = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
     return ScheduleDefineRequest(
         route=_route,
         cron=_cron,
@@ -696,6 +735,7 @@ def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
         unique=_unique,
         replace=_replace,
         keep_finished=_keep_finished,
+        default_keep_finished=_default_keep_finished,
     )
 
 
@@ -765,6 +805,11 @@ def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
         if item.max_attempts is not None or item.expires_after is not None or item.priority is not None or item.group is not None or item.unique is not None or item.replace is not None or item.keep_finished is not None:
             _schedules_job_control.append(ScheduleInfoJobControl(index=index, max_attempts=item.max_attempts, expires_after=item.expires_after, priority=item.priority, group=item.group, unique=item.unique, replace=item.replace, keep_finished=item.keep_finished))
     _schedules_job_control = _schedules_job_control or None
+    _schedules_job_endings: list[ScheduleInfoJobEndings] | None = []
+    for index, item in enumerate(v.schedules):
+        if item.default_keep_finished is not None:
+            _schedules_job_endings.append(ScheduleInfoJobEndings(index=index, default_keep_finished=item.default_keep_finished))
+    _schedules_job_endings = _schedules_job_endings or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -777,6 +822,13 @@ def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
         w.field("schedules_job_control", "schedule_list_page_max", "reply_value_max")
         w.u32(len(_schedules_job_control))
         w.items(_schedules_job_control, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_info_job_control)
+    elif _schedules_job_endings is not None:
+        w.flag(False)
+    if _schedules_job_endings is not None:
+        w.flag(True)
+        w.field("schedules_job_endings", "schedule_list_page_max", "reply_value_max")
+        w.u32(len(_schedules_job_endings))
+        w.items(_schedules_job_endings, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_info_job_endings)
 
 
 def read_schedule_describe_reply(r: Reader) -> ScheduleDescribeReply:
@@ -792,6 +844,9 @@ def read_schedule_describe_reply(r: Reader) -> ScheduleDescribeReply:
             item.unique = later.unique
             item.replace = later.replace
             item.keep_finished = later.keep_finished
+    if r.more and r.flag():
+        for later, item in r.later(_schedules, lambda: r.items(r.u32(), 5, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info_job_endings)):
+            item.default_keep_finished = later.default_keep_finished
     return ScheduleDescribeReply(next=_next, schedules=_schedules)
 
 
@@ -972,7 +1027,7 @@ SCHEDULE_DEFINE: Final[Operation[ScheduleDefineRequest, ScheduleDefineReply]] = 
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(SCHEDULE_ROUTES, text),
-    needs=lambda request: Capability.SCHEDULE_JOBS | (0 if request.max_attempts is None else Capability.JOB_CONTROL) | (0 if request.expires_after is None else Capability.JOB_CONTROL) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL),
+    needs=lambda request: Capability.SCHEDULE_JOBS | (0 if request.max_attempts is None else Capability.JOB_CONTROL) | (0 if request.expires_after is None else Capability.JOB_CONTROL) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL) | (0 if request.default_keep_finished is None else Capability.JOB_ENDINGS),
     request=Codec(write=write_schedule_define_request, read=read_schedule_define_request),
     reply=Codec(write=write_schedule_define_reply, read=read_schedule_define_reply),
 )

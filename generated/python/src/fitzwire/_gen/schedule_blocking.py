@@ -51,7 +51,7 @@ class BlockingScheduleMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.schedule.list())
 
-    def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
+    def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, default_keep_finished: Seconds | timedelta | None = 0) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
@@ -96,8 +96,12 @@ class BlockingScheduleMethods(Domain):
         policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
         (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
         capability job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         """
-        return self._connection.run(lambda _client: _client.schedule.define(route=route, cron=cron, payload=payload, queue=queue, missed=missed, time_zone=time_zone, single=single, max_attempts=max_attempts, expires_after=expires_after, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished))
+        return self._connection.run(lambda _client: _client.schedule.define(route=route, cron=cron, payload=payload, queue=queue, missed=missed, time_zone=time_zone, single=single, max_attempts=max_attempts, expires_after=expires_after, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, default_keep_finished=default_keep_finished))
 
     def describe(self) -> Items[ScheduleInfo]:
         """Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read

@@ -178,6 +178,12 @@ class ScheduleInfo:
     whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
     is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     """
+    default_keep_finished: Seconds = 0
+    """How long the job's record stays if neither the job nor the queue's policy has keep_finished. It is a whole number
+    of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    job_endings.
+    """
 
 
 def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
@@ -198,6 +204,7 @@ def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
         unique="" if r.unique is None else r.unique,
         replace=False if r.replace is None else r.replace,
         keep_finished=None if r.keep_finished is None else r.keep_finished / 1000,
+        default_keep_finished=0 if r.default_keep_finished is None else r.default_keep_finished / 1000,
     )
 
 
@@ -273,7 +280,7 @@ class ScheduleMethods:
             for _one in _page.entries:
                 yield _schedule_entry_decode(_one)
 
-    async def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
+    async def define(self, route: str, cron: str, payload: Data, *, queue: str | None = "", missed: ScheduleMissedPolicy | None = None, time_zone: str | None = "", single: bool | None = False, max_attempts: int | None = 0, expires_after: Seconds | timedelta | None = 0, priority: int | None = 0, group: str | None = "", unique: str | None = "", replace: bool | None = False, keep_finished: Seconds | timedelta | None = None, default_keep_finished: Seconds | timedelta | None = 0) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
@@ -318,6 +325,10 @@ class ScheduleMethods:
         policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
         (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
         capability job_control.
+        default_keep_finished: How long the job's record stays if neither the job nor the queue's policy has
+        keep_finished. It is a whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms
+        (queue_keep_ms_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_endings.
         """
         with _naming(SCHEDULE_DEFINE, route):
             _request = WireScheduleDefineRequest(
@@ -335,6 +346,7 @@ class ScheduleMethods:
                 unique=unique or None,
                 replace=replace or None,
                 keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
+                default_keep_finished=_encode_duration("default_keep_finished", (0 if default_keep_finished is None else default_keep_finished), 1) or None,
             )
         return _schedule_receipt_decode(await self._engine.ask(SCHEDULE_DEFINE, _request))
 

@@ -263,18 +263,20 @@ class Job:
         """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
         if self._fetching:
             return self._fail_fetch(error)
-        message, reason = self._message, self._retry_reason
+        message, reason, outcome = self._message, self._retry_reason, QueueOutcome.RETRY
         if self._timed_out:
             self._report_timeout(error)
         elif error is not None and not self._cancelled:
             reason = describe(error)
+            if message.failed_of_result(error):  # a retry would repeat the work, and fail again
+                outcome = QueueOutcome.REJECT
             self._report(error)
         elif self._started and not self._chose:
             self._report_interruption()
         if message.outcome is None and reason is None and not self._started:
             self._deliver(message.unstarted_release())
         elif message.outcome is None:
-            self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else QueueOutcome.RETRY, reason))
+            self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else outcome, reason))
 
     def report_failure(self, error: BaseException) -> None:
         """Reports a failed request that does not fail the handler."""

@@ -22,7 +22,7 @@ from .._gen.queue import QUEUE_SETTLE, QueueSettlement, QueueSettleRequest
 from .._gen.session import Capability
 from .message import Reserved, reservation_ended
 from .reporter import Reporter
-from .settle_size import RESULT_BYTES, SETTLEMENT_BYTES, TOKEN_BYTES, UNSTARTED_BYTES, settle_room
+from .settle_size import RESULT_BYTES, SETTLEMENT_BYTES, TOKEN_BYTES, UNDECODABLE_BYTES, UNSTARTED_BYTES, settle_room
 
 GATHER: Final = 0.002
 """For how long, in seconds, the outcomes of prefetched jobs that follow each other without a pause are collected."""
@@ -59,9 +59,11 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
             if result is not None:
                 size += RESULT_BYTES + len(result)
             if not session.capabilities & Capability.JOB_ENDINGS:
-                outcome.settlement.unstarted = None
+                outcome.settlement.unstarted = outcome.settlement.undecodable = None
             elif outcome.settlement.unstarted:
                 size += UNSTARTED_BYTES
+            elif outcome.settlement.undecodable:
+                size += UNDECODABLE_BYTES
             if size > left or len(parts[-1]) == QUEUE_BATCH_MAX:
                 parts.append([])
                 left = room

@@ -21,6 +21,9 @@ RESULT_BYTES: Final = 9
 UNSTARTED_BYTES: Final = 8
 """What the mark of an unstarted release adds to a SETTLE beyond the delay, which a release lacks."""
 
+UNDECODABLE_BYTES: Final = 15
+"""At most what `undecodable` adds to a SETTLE: its index, flags and value, and the start of their list."""
+
 REQUEST_BYTES: Final = 37
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
 

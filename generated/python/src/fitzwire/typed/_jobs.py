@@ -2,15 +2,17 @@
 
 """Turns a typed handler into that of a consumer.
 
-A job that does not decode, or whose result cannot be stored, is rejected: a retry would fail in the same way. The error
-is then raised, so that logs, hooks and spans report it like any failure of a handler.
+A job that does not decode is retried, because a newer worker may decode it. One whose result cannot be stored is
+rejected: a retry would repeat the work. Either error is then raised, so that logs, hooks and spans report it like any
+failure of a handler.
 """
 
 from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Generator
+from contextlib import contextmanager
 from functools import wraps
 from typing import Any, TypeVar
 
@@ -53,24 +55,46 @@ def store_result(
     return None
 
 
+def reason_of(error: FitzError) -> str:
+    return f"{error.code}: {error.text}"
+
+
+@contextmanager
+def unless_stale() -> Generator[None]:
+    """Ignores that a reservation has ended, so that the job's own error is the one that is reported."""
+    try:
+        yield
+    except FitzError as failed:
+        if failed.code != "handle.stale":
+            raise
+
+
 def rejected(error: FitzError) -> FitzError:
     return changed(error, text=f"{error.text}; the job is a dead letter")
 
 
 def async_handler(
-    handler: Callable[[T, fitzwire.QueueMessage], Awaitable[Any]], job: Payload[T], result: Payload[Any] | None
+    handler: Callable[[T, fitzwire.QueueMessage], Awaitable[Any]],
+    job: Payload[T],
+    result: Payload[Any] | None,
+    reject_undecodable: bool,
 ) -> fitzwire.QueueHandler:
     check_async(handler)
     check_parameters(handler, "message")
 
     async def reject(message: fitzwire.QueueMessage, error: FitzError) -> None:
         try:
-            await message.reject(f"{error.code}: {error.text}")
+            await message.reject(reason_of(error))
         except FitzError as failed:
             if failed.code != "handle.stale":  # otherwise the handler has chosen an outcome, and needs no result
                 raise
         else:
             raise rejected(error)
+
+    async def retry(message: fitzwire.QueueMessage, error: FitzError) -> None:
+        with unless_stale():
+            await message.retry(reason_of(error), undecodable=True)
+        raise error
 
     async def finish(running: Awaitable[Any], message: fitzwire.QueueMessage, result: Payload[Any]) -> None:
         if (error := store_result(result, await running, message)) is not None:
@@ -86,7 +110,7 @@ def async_handler(
         try:
             value = job.decode(message.body, "queue.process", "the job", message.route)
         except FitzError as error:
-            return reject(message, error)
+            return reject(message, error) if reject_undecodable else retry(message, error)
         running = handler(value, message)
         # The consumer itself reports a handler that returns nothing to await.
         return finish(running, message, result) if result is not None and inspect.isawaitable(running) else running
@@ -95,14 +119,17 @@ def async_handler(
 
 
 def blocking_handler(
-    handler: Callable[[T, fitzwire.sync.QueueMessage], Any], job: Payload[T], result: Payload[Any] | None
+    handler: Callable[[T, fitzwire.sync.QueueMessage], Any],
+    job: Payload[T],
+    result: Payload[Any] | None,
+    reject_undecodable: bool,
 ) -> fitzwire.sync.QueueHandler:
     check_handler(handler)
     check_parameters(handler, "message")
 
     def reject(message: fitzwire.sync.QueueMessage, error: FitzError) -> None:
         try:
-            message.reject(f"{error.code}: {error.text}")
+            message.reject(reason_of(error))
         except FitzError as failed:
             if failed.code != "handle.stale":
                 raise
@@ -113,7 +140,11 @@ def blocking_handler(
         try:
             value = job.decode(message.body, "queue.process", "the job", message.route)
         except FitzError as error:
-            return reject(message, error)
+            if reject_undecodable:
+                return reject(message, error)
+            with unless_stale():
+                message.retry(reason_of(error), undecodable=True)
+            raise
         returned = handler(value, message)
         if result is None or inspect.iscoroutine(returned):  # the consumer itself reports a coroutine
             return returned

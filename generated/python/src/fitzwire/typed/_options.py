@@ -45,6 +45,7 @@ class Send(SendMany, Append, total=False):
     unique: str | None
     replace: bool | None
     keep_finished: Duration | None
+    default_keep_finished: Duration | None
     run_at: datetime | None
 
 

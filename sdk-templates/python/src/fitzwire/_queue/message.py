@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from .._base.clock import Seconds
 from .._base.codec import cut_text
@@ -18,9 +18,9 @@ from .._core.options import check_seconds, check_type
 from .._core.session import Session
 from .._core.window import Data, bytes_of
 from .._gen import queue as wire
-from .._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
+from .._gen.bounds import QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
 from .._gen.commit import CommitPartComplete
-from .._gen.defaults import QUEUE_FETCH_PAUSE
+from .._gen.defaults import QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS
 from .._gen.queue import QueueOutcome, QueueSettlement
 from .._gen.session import Capability
 from .._transfer.attachment import Attachment
@@ -32,6 +32,11 @@ if TYPE_CHECKING:
     from .job import Job
 
 SURROGATE: Final = re.compile("[\ud800-\udfff]")
+
+
+def fit_text(text: str, limit: int) -> str:
+    """Returns text as valid UTF-8 of at most limit bytes, cut at a character boundary."""
+    return cut_text(SURROGATE.sub("\ufffd", text[:limit]), limit)
 
 
 @dataclass(slots=True)
@@ -60,6 +65,8 @@ class Reserved:
     """The outcome that the message was given."""
     result: bytes | None = None
     """What its completion carries for the job's record."""
+    result_error: FitzError | None = None
+    """Why `set_result` last could not take a result."""
     given_up: bool = False
     """Whether a later session releases it."""
 
@@ -72,7 +79,7 @@ class Reserved:
         """Records an outcome and returns its wire form. The reason is made to fit, and the delay is in milliseconds."""
         self.outcome = outcome
         if reason is not None:
-            reason = cut_text(SURROGATE.sub("\ufffd", reason[:QUEUE_REASON_BYTES_MAX]), QUEUE_REASON_BYTES_MAX)
+            reason = fit_text(reason, QUEUE_REASON_BYTES_MAX)
         one = self.delivery
         return QueueSettlement(
             message_id=one.message_id,
@@ -100,6 +107,20 @@ class Reserved:
         if code_of(error) == "attachment.corrupt":
             return self.settlement(QueueOutcome.REJECT, "attachment.corrupt")
         return self.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_FETCH_PAUSE))
+
+    def failed_of_result(self, error: BaseException | None) -> bool:
+        """Whether a handler's error is that of `set_result`, was raised from it, or is a group with it."""
+        pending, seen = [error], set[int]()
+        while pending:
+            if (one := pending.pop()) is None or id(one) in seen:
+                continue
+            if one is self.result_error:
+                return True
+            seen.add(id(one))
+            pending.append(one.__cause__)
+            if isinstance(one, BaseExceptionGroup):
+                pending.extend(cast("BaseExceptionGroup[BaseException]", one).exceptions)
+        return False
 
     def check_open(self) -> None:
         if self.outcome is not None:
@@ -130,13 +151,13 @@ class Reserved:
                 engine.check_process()
                 check_type("text", text, str)
                 self.check_open()
-                valid = True
+                valid, text = True, fit_text(text, QUEUE_PROGRESS_BYTES_MAX)
                 request = wire.QueueProgressRequest(
                     route=self.route, message_id=one.message_id, token=one.token, progress=text
                 )
                 await session.exchange(wire.QUEUE_PROGRESS, request)
         except FitzError as error:
-            passes = (is_transient(error) or is_unsent(error)) and error.code != "conn.unsupported"
+            passes = is_transient(error) or is_unsent(error) or error.code == "conn.unsupported"
             if report is None or not valid or not passes:
                 raise
             report(error)
@@ -247,24 +268,31 @@ class QueueMessage:
         It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
         any other outcome. It fails with `config.invalid` above 16 KiB (queue_result_bytes_max), with `handle.stale`
         once the delivery has an outcome, and with `conn.unsupported` if the broker lacks the capability job_control.
+        If the first or the last of these errors escapes a handler, its job becomes a dead letter, because a retry would
+        repeat the work and fail again.
         """
         reserved = self._reserved
+        try:
+            with naming(wire.QUEUE_SETTLE, self.route):
+                reserved.session.engine.check_process()
+                reserved.session.engine.require(Capability.JOB_CONTROL)
+                result = bytes_of(body, "result")
+                check_result(reserved.session, self.route, result)
+        except FitzError as error:
+            reserved.result_error = error
+            raise
         with naming(wire.QUEUE_SETTLE, self.route):
-            reserved.session.engine.check_process()
-            reserved.session.engine.require(Capability.JOB_CONTROL)
-            result = bytes_of(body, "result")
-            check_result(reserved.session, self.route, result)
             (self._job or reserved).check_open()
             reserved.result = result or None
 
     async def progress(self, text: str) -> None:
         """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered.
 
-        The broker holds the text in memory until the reservation ends. It fails with `config.invalid` above 256 bytes
-        (queue_progress_bytes_max), with `handle.stale` once the delivery has an outcome, and with `conn.unsupported` if
-        the broker lacks the capability job_control. The broker rejects it with `queue.inflight_expired` if the
-        reservation has ended, and with `queue.message_not_found` if the job was cancelled. In a handler, a lost
-        connection or a transient error is only reported, as `fitz.queue.request_failed`.
+        The text is cut to 256 bytes (queue_progress_bytes_max), and the broker holds it in memory until the reservation
+        ends. It fails with `handle.stale` once the delivery has an outcome, and with `conn.unsupported` if the broker
+        lacks the capability job_control. The broker rejects it with `queue.inflight_expired` if the reservation has
+        ended, and with `queue.message_not_found` if the job was cancelled. In a handler, a lost connection, a transient
+        error or the missing capability is only reported, as `fitz.queue.request_failed`.
         """
         await self._reserved.progress(text, None if self._job is None else self._job.report_failure)
 
@@ -290,17 +318,27 @@ class QueueMessage:
             (self._job or self._reserved).check_open()
         return await (self._job or self._reserved).commit(commit)
 
-    async def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0) -> None:
+    async def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool = False) -> None:
         """Ends this attempt as failed, and returns once that is durable.
 
         The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
         backoff. After its last attempt it becomes a dead letter. The reason is the next delivery's `last_error`, and is
         cut to 1024 bytes.
+
+        `undecodable` reports that this worker cannot decode the body, which a newer one may. A message without a limit
+        of attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt
+        if the broker lacks the capability job_endings.
         """
         delay = 0 if delay is None else delay
         with naming(wire.QUEUE_SETTLE, self.route):
             check_type("reason", reason, str)
-            await self._settle(QueueOutcome.RETRY, reason, delay_ms(delay) or None)
+            check_type("undecodable", undecodable, bool)
+            ms, delivery = delay_ms(delay) or None, self._reserved.delivery
+            if undecodable and not self._reserved.session.capabilities & Capability.JOB_ENDINGS:
+                if delivery.max_attempts is None and delivery.attempt >= QUEUE_UNDECODABLE_ATTEMPTS:
+                    return await self._settle(QueueOutcome.REJECT, reason, None)  # that broker would retry it forever
+                undecodable = False
+            await self._settle(QueueOutcome.RETRY, reason, ms, undecodable)
 
     async def reject(self, reason: str) -> None:
         """Makes the message a dead letter with a reason, and returns once that is durable."""
@@ -318,11 +356,15 @@ class QueueMessage:
         with naming(wire.QUEUE_SETTLE, self.route):
             await self._settle(QueueOutcome.RELEASE, None, None)
 
-    async def _settle(self, outcome: QueueOutcome, reason: str | None, delay: int | None) -> None:
+    async def _settle(
+        self, outcome: QueueOutcome, reason: str | None, delay: int | None, undecodable: bool = False
+    ) -> None:
         reserved = self._reserved
         reserved.session.engine.check_process()
         reserved.check_open()
-        await (self._job or reserved).settle(reserved.settlement(outcome, reason, delay))
+        settlement = reserved.settlement(outcome, reason, delay)
+        settlement.undecodable = undecodable or None
+        await (self._job or reserved).settle(settlement)
 
 
 def trust_return(message: QueueMessage) -> None:

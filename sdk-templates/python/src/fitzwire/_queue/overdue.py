@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Final
 from .._base.clock import Alarm
 from .._base.failures import failure
 from .._base.telemetry import FitzEvent
-from .._gen.defaults import QUEUE_STUCK_LOG_INTERVAL
+from .._gen.defaults import QUEUE_STUCK_LOG_INTERVAL, QUEUE_TIMEOUT_GRACE
 from .._gen.queue import QueueOutcome
-from .message import Reserved
+from .message import Reserved, delay_ms
 from .outcomes import Outcome
 
 if TYPE_CHECKING:
@@ -45,10 +45,15 @@ class Overdue:
         return 2 * list(self.jobs.values()).count(identity(message)) >= self._consumer.terms.concurrency
 
     def retry_unstarted(self, message: Reserved) -> None:
-        """Uses an attempt, as one more timeout would."""
+        """Uses an attempt, as one more timeout would, but leaves the last one to a consumer that starts the job."""
         event = FitzEvent(name="fitz.queue.handler_failed", route=message.route, error=TimeoutError(STILL_RUNNING))
         self._consumer.reporter.report(event, message.detail)
-        self._consumer.outcomes.add(Outcome(message, message.settlement(QueueOutcome.RETRY, STILL_RUNNING)))
+        limit = message.delivery.max_attempts
+        if limit is not None and message.delivery.attempt >= limit:
+            settlement = message.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_TIMEOUT_GRACE))
+        else:
+            settlement = message.settlement(QueueOutcome.RETRY, STILL_RUNNING)
+        self._consumer.outcomes.add(Outcome(message, settlement))
 
     def _report_stuck(self) -> None:
         engine, terms = self._consumer.engine, self._consumer.terms

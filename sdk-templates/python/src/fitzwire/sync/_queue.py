@@ -71,9 +71,12 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Stores the parts of a commit and completes the message, all or nothing. Returns the parts' results."""
         return self._loop.run(lambda: self._inner.commit(commit))
 
-    def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0) -> None:
-        """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff."""
-        self._loop.run(lambda: self._inner.retry(reason, delay=delay))
+    def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool = False) -> None:
+        """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff.
+
+        `undecodable` reports that this worker cannot decode the body: see `fitzwire.QueueMessage.retry`.
+        """
+        self._loop.run(lambda: self._inner.retry(reason, delay=delay, undecodable=undecodable))
 
     def reject(self, reason: str) -> None:
         """Makes the message a dead letter with a reason."""

@@ -16,6 +16,7 @@ from .._gen.defaults import RESULT_KEEP
 from . import _options
 from ._codec import Kind, Payload
 from ._items import Change, Entry, Job, Published
+from ._keeping import Forms, with_own_keep
 
 C = TypeVar("C")
 T = TypeVar("T")
@@ -37,20 +38,25 @@ class Handle(Generic[C, T]):
 
 
 class QueueBase(Handle[C, T], Generic[C, T, R]):
-    def __init__(self, client: C, route: str, job: Kind[T], result: Kind[R] | None = None) -> None:
+    def __init__(self, client: C, route: str, job: Kind[T], result: Kind[R] | None, reject_undecodable: bool) -> None:
         super().__init__(client, route, job)
+        self._reject_undecodable = reject_undecodable
         self._result = None if result is None else Payload(result, route)
 
     def encode(self, value: T) -> bytes:
         """Returns a job's body, for a `QueueEntry` in a commit, an outbox or `send_many`."""
         return self._payload.encode(value, "queue.send")
 
-    def _keeping(self, options: _options.Send) -> _options.Send:
-        if self._result is not None and options.get("keep_finished") is None:
-            options["keep_finished"] = RESULT_KEEP
-        return options
+    def _keeping(self, options: _options.Send) -> Forms[_options.Send]:
+        """Returns the options of a job with the handle's default for keeping its record."""
+        if self._result is None or options.get("keep_finished") is not None:
+            return Forms(options)
+        keep, usual, older = options.get("default_keep_finished") or RESULT_KEEP, options.copy(), options.copy()
+        usual["default_keep_finished"] = keep
+        older["keep_finished"], older["default_keep_finished"] = keep, None
+        return Forms(usual, lambda: older)
 
-    def _entries(self, jobs: Iterable[T | fitzwire.QueueEntry]) -> list[fitzwire.QueueEntry]:
+    def _entries(self, jobs: Iterable[T | fitzwire.QueueEntry]) -> Forms[list[fitzwire.QueueEntry]]:
         entries = [
             job
             if isinstance(job, fitzwire.QueueEntry)
@@ -58,8 +64,14 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
             for index, job in enumerate(encode_items("jobs", jobs))
         ]
         if self._result is None:
-            return entries
-        return [replace(one, keep_finished=RESULT_KEEP) if one.keep_finished is None else one for one in entries]
+            return Forms(entries)
+        usual = [
+            one
+            if one.keep_finished is not None or one.default_keep_finished
+            else replace(one, default_keep_finished=RESULT_KEEP)
+            for one in entries
+        ]
+        return Forms(usual, lambda: [with_own_keep(one) for one in usual])
 
     def _job(self, record: fitzwire.QueueJobRecord) -> Job[R]:
         result = None
@@ -71,6 +83,10 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
 
 
 class StreamBase(Handle[C, T]):
+    def __init__(self, client: C, route: str, kind: Kind[T], *, reject_undecodable: bool = False) -> None:
+        super().__init__(client, route, kind)
+        self._reject_undecodable = reject_undecodable
+
     def encode(self, value: T) -> bytes:
         """Returns a record's body, for a `StreamEntry` in a commit or in `append`."""
         return self._payload.encode(value, "stream.append")

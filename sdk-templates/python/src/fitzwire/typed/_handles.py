@@ -48,42 +48,59 @@ class Items(AsyncIterator[T]):
 class Queue(QueueBase[Client, T, R]):
     """A queue whose jobs have one type, and optionally a result type.
 
-    With a result type, a finished job is kept for a day unless it is sent with `keep_finished`.
+    With a result type, a finished job is kept for a day unless it or the queue's policy has `keep_finished`. With
+    `reject_undecodable`, a job that does not decode becomes a dead letter at once.
     """
 
     @overload
-    def __init__(self: Queue[J, None], client: Client, route: str, job: Kind[J]) -> None: ...
+    def __init__(
+        self: Queue[J, None], client: Client, route: str, job: Kind[J], *, reject_undecodable: bool = False
+    ) -> None: ...
 
     @overload
-    def __init__(self, client: Client, route: str, job: Kind[T], result: Kind[R]) -> None: ...
+    def __init__(
+        self, client: Client, route: str, job: Kind[T], result: Kind[R], *, reject_undecodable: bool = False
+    ) -> None: ...
 
-    def __init__(self, client: Client, route: str, job: Kind[Any], result: Kind[Any] | None = None) -> None:
-        super().__init__(client, route, job, result)
+    def __init__(
+        self,
+        client: Client,
+        route: str,
+        job: Kind[Any],
+        result: Kind[Any] | None = None,
+        *,
+        reject_undecodable: bool = False,
+    ) -> None:
+        super().__init__(client, route, job, result, reject_undecodable)
 
     async def send(self, job: T, **options: Unpack[_options.Send]) -> int:
         """Stores a job and returns its ID."""
-        return await self._client.queue.send(self.route, self.encode(job), **self._keeping(options))
+        body = self.encode(job)
+        return await self._keeping(options).send(lambda o: self._client.queue.send(self.route, body, **o))
 
     async def submit(self, job: T, **options: Unpack[_options.Send]) -> fitzwire.QueueSubmission:
         """Stores a job like `send`, and also returns whether it was a duplicate."""
-        return await self._client.queue.submit(self.route, self.encode(job), **self._keeping(options))
+        body = self.encode(job)
+        return await self._keeping(options).send(lambda o: self._client.queue.submit(self.route, body, **o))
 
     async def send_many(
         self, jobs: Iterable[T | fitzwire.QueueEntry], **options: Unpack[_options.SendMany]
     ) -> fitzwire.QueueReceipt:
         """Stores all jobs or none. For a job with options, pass `QueueEntry(queue.encode(job), ...)`."""
-        return await self._client.queue.send_many(self.route, self._entries(jobs), **options)
+        return await self._entries(jobs).send(lambda e: self._client.queue.send_many(self.route, e, **options))
 
     def consume(
         self, handler: Callable[[T, QueueMessage], Awaitable[R | None]], **options: Unpack[_options.Consume]
     ) -> Opening[QueueConsumer]:
         """Starts a consumer whose handler gets each job with its message, and returns the job's result.
 
-        A job that does not decode becomes a dead letter whose reason names the field, and the handler is not called. So
-        does a job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max). If the handler has settled
-        or committed the message itself, what it returns is ignored.
+        A job that does not decode fails without a call of the handler, with a reason that names the field. It is
+        retried, so that a newer worker can take it, and without a limit of attempts becomes a dead letter after an hour
+        of that. A job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max) becomes one at once. If
+        the handler has settled or committed the message itself, what it returns is ignored.
         """
-        return self._client.queue.consume(self.route, async_handler(handler, self._payload, self._result), **options)
+        deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)
+        return self._client.queue.consume(self.route, deliver, **options)
 
     async def get(self, message_id: int) -> Job[R]:
         """Returns the state, progress and result of a job."""
@@ -139,8 +156,13 @@ class Stream(StreamBase[Client, T]):
         handler: Callable[[T, QueueMessage], Awaitable[object]],
         **options: Unpack[_options.ConsumeStream],
     ) -> Opening[QueueConsumer]:
-        """Handles each record as a job of a queue. A record that does not decode becomes a dead letter there."""
-        return self._client.stream.consume(self.route, queue, async_handler(handler, self._payload, None), **options)
+        """Handles each record as a job of a queue.
+
+        A record that does not decode fails as in `Queue.consume`, and holds up the records that are ordered behind it
+        meanwhile. With the handle's `reject_undecodable`, it becomes a dead letter at once.
+        """
+        deliver = async_handler(handler, self._payload, None, self._reject_undecodable)
+        return self._client.stream.consume(self.route, queue, deliver, **options)
 
 
 class Kv(KvBase[Client, T]):

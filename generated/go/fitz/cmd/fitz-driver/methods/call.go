@@ -89,6 +89,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["run_at"]; ok {
 			o.RunAt = time.UnixMilli(scan[int64](p, x))
 		}
+		if x, ok := v["default_keep_finished"]; ok {
+			o.DefaultKeepFinished = scan[time.Duration](p, x) * time.Millisecond
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -141,6 +144,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["run_at"]; ok {
 			o.RunAt = time.UnixMilli(scan[int64](p, x))
+		}
+		if x, ok := v["default_keep_finished"]; ok {
+			o.DefaultKeepFinished = scan[time.Duration](p, x) * time.Millisecond
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -545,6 +551,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["keep_finished"]; ok {
 			o.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
 		}
+		if x, ok := v["default_keep_finished"]; ok {
+			o.DefaultKeepFinished = scan[time.Duration](p, x) * time.Millisecond
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -596,6 +605,9 @@ func SetJobOptions(entry *fitz.QueueEntry, v map[string]any) error {
 	}
 	if x, ok := v["run_at"]; ok {
 		entry.RunAt = time.UnixMilli(scan[int64](p, x))
+	}
+	if x, ok := v["default_keep_finished"]; ok {
+		entry.DefaultKeepFinished = scan[time.Duration](p, x) * time.Millisecond
 	}
 	return p.err
 }
@@ -663,6 +675,9 @@ func _parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
 	}
 	if x, ok := v["run_at"]; ok {
 		out.RunAt = time.UnixMilli(scan[int64](p, x))
+	}
+	if x, ok := v["default_keep_finished"]; ok {
+		out.DefaultKeepFinished = scan[time.Duration](p, x) * time.Millisecond
 	}
 	return out
 }
@@ -906,5 +921,6 @@ func _showScheduleInfo(r fitz.ScheduleInfo) any {
 	if r.KeepFinished != nil {
 		out["keep_finished"] = fmt.Sprint((*r.KeepFinished).Milliseconds())
 	}
+	out["default_keep_finished"] = fmt.Sprint(r.DefaultKeepFinished.Milliseconds())
 	return out
 }

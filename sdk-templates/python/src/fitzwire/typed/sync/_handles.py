@@ -55,33 +55,48 @@ class Queue(QueueBase[Client, T, R]):
     _blocking: bool = True
 
     @overload
-    def __init__(self: Queue[J, None], client: Client, route: str, job: Kind[J]) -> None: ...
+    def __init__(
+        self: Queue[J, None], client: Client, route: str, job: Kind[J], *, reject_undecodable: bool = False
+    ) -> None: ...
 
     @overload
-    def __init__(self, client: Client, route: str, job: Kind[T], result: Kind[R]) -> None: ...
+    def __init__(
+        self, client: Client, route: str, job: Kind[T], result: Kind[R], *, reject_undecodable: bool = False
+    ) -> None: ...
 
-    def __init__(self, client: Client, route: str, job: Kind[Any], result: Kind[Any] | None = None) -> None:
-        super().__init__(client, route, job, result)
+    def __init__(
+        self,
+        client: Client,
+        route: str,
+        job: Kind[Any],
+        result: Kind[Any] | None = None,
+        *,
+        reject_undecodable: bool = False,
+    ) -> None:
+        super().__init__(client, route, job, result, reject_undecodable)
 
     def send(self, job: T, **options: Unpack[_options.Send]) -> int:
         """Stores a job and returns its ID."""
-        return self._client.queue.send(self.route, self.encode(job), **self._keeping(options))
+        body = self.encode(job)
+        return self._keeping(options).send_blocking(lambda o: self._client.queue.send(self.route, body, **o))
 
     def submit(self, job: T, **options: Unpack[_options.Send]) -> fitzwire.QueueSubmission:
         """Stores a job like `send`, and also returns whether it was a duplicate."""
-        return self._client.queue.submit(self.route, self.encode(job), **self._keeping(options))
+        body = self.encode(job)
+        return self._keeping(options).send_blocking(lambda o: self._client.queue.submit(self.route, body, **o))
 
     def send_many(
         self, jobs: Iterable[T | fitzwire.QueueEntry], **options: Unpack[_options.SendMany]
     ) -> fitzwire.QueueReceipt:
         """Stores all jobs or none."""
-        return self._client.queue.send_many(self.route, self._entries(jobs), **options)
+        return self._entries(jobs).send_blocking(lambda e: self._client.queue.send_many(self.route, e, **options))
 
     def consume(
         self, handler: Callable[[T, QueueMessage], R | None], **options: Unpack[_options.Consume]
     ) -> QueueConsumer:
         """Starts a consumer whose handler gets each job with its message in a thread, and returns the job's result."""
-        return self._client.queue.consume(self.route, blocking_handler(handler, self._payload, self._result), **options)
+        deliver = blocking_handler(handler, self._payload, self._result, self._reject_undecodable)
+        return self._client.queue.consume(self.route, deliver, **options)
 
     def get(self, message_id: int) -> Job[R]:
         """Returns the state, progress and result of a job."""
@@ -134,7 +149,8 @@ class Stream(StreamBase[Client, T]):
         self, queue: str, handler: Callable[[T, QueueMessage], object], **options: Unpack[_options.ConsumeStream]
     ) -> QueueConsumer:
         """Handles each record as a job of a queue, in a thread."""
-        return self._client.stream.consume(self.route, queue, blocking_handler(handler, self._payload, None), **options)
+        deliver = blocking_handler(handler, self._payload, None, self._reject_undecodable)
+        return self._client.stream.consume(self.route, queue, deliver, **options)
 
 
 class Kv(KvBase[Client, T]):
