@@ -3908,9 +3908,33 @@
   edits:
   - file: broker/queue/internal/backlog/lanes.go
     find: |-
-      return a.Priority > b.Priority
+      return a.urgency() > b.urgency()
     put: |-
-      return (a.Priority > b.Priority) != fault("queue.priority-reversed")
+      return (a.urgency() > b.urgency()) != fault("queue.priority-reversed")
+
+- id: queue.replacement-goes-last
+  side: broker
+  breaks: [Q-68]
+  what: puts a replacement behind all ready jobs
+  killed_by: [CONTROL-PLACES]
+  edits:
+  - file: broker/queue/internal/backlog/order.go
+    find: |-
+      old != nil && d.DelayMs == 0 {
+    put: |-
+      old != nil && d.DelayMs == 0 && !fault("queue.replacement-goes-last") {
+
+- id: queue.group-ordered-by-id
+  side: broker
+  breaks: [Q-66]
+  what: orders the delayed jobs of a group by their ids
+  killed_by: [CONTROL-PLACES]
+  edits:
+  - file: broker/queue/internal/backlog/sequence.go
+    find: |-
+      func compareInChain(a, b *Job) int {
+    put: |-
+      func compareInChain(a, b *Job) int { if fault("queue.group-ordered-by-id") { return cmp.Compare(a.ID, b.ID) }
 
 - id: queue.run-at-ignored
   side: broker

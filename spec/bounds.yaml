@@ -860,7 +860,7 @@ bounds:
      because: "Only an operator knows how long a backlog is normal."}
   queue_records_max:
     {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "the oldest of the queue with the most are deleted, counted and logged",
+     beyond: "the queue with the most loses those that finished first, which are counted and logged",
      because: "A job must complete whatever its history costs, and a start counts the records."}
   queue_endings_max:
     {default: 8192, unit: "endings of jobs in memory", scope: "family", chosen_by: peer, reaction: evict,

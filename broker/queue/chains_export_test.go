@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 )
 
@@ -14,7 +15,7 @@ import (
 func (d *Domain) Verify() (err error) {
 	for _, b := range d.All {
 		for _, q := range b.Family.jobs.Queues().All {
-			err = cmp.Or(err, verifyChains(q), verifyGate(q))
+			err = cmp.Or(err, verifyChains(q), verifyLifts(q), verifyGate(q))
 		}
 	}
 	return err
@@ -41,7 +42,9 @@ func verifyGate(q *backlog.Queue) error {
 func verifyChains(q *backlog.Queue) error {
 	all := q.Jobs().Values()
 	waits := map[bool]int{false: 1}
-	slices.SortStableFunc(all, func(a, b *backlog.Job) int { return waits[a.State().Held()] - waits[b.State().Held()] })
+	slices.SortStableFunc(all, func(a, b *backlog.Job) int {
+		return cmp.Or(waits[a.State().Held()]-waits[b.State().Held()], cmp.Compare(a.JoinMs(), b.JoinMs()))
+	})
 	groups, keys, owners, heldGroups := map[string]int{}, map[string]int{}, map[string]int{}, map[string]bool{}
 	width, withheld, reviewed := max(int(q.Policy().GroupConcurrency), 1), withholds(q), field(q, "review").IsNil()
 	for _, j := range all {
@@ -84,14 +87,63 @@ func verifyChains(q *backlog.Queue) error {
 	return nil
 }
 
+// verifyLifts checks that only the first ready job of a group is lifted, to the highest blocked priority.
+func verifyLifts(q *backlog.Queue) error {
+	first, highest := map[string]*backlog.Job{}, map[string]int{}
+	for _, j := range q.Jobs().Scan {
+		group := j.Extras().Group
+		if j.State() == backlog.Ready && (first[group] == nil || j.JoinMs() < first[group].JoinMs()) {
+			first[group] = j
+		}
+		if top, found := highest[group]; j.State() == backlog.Blocked && (!found || int(j.Priority) > top) {
+			highest[group] = int(j.Priority)
+		}
+	}
+	for _, j := range q.Jobs().Scan {
+		want, group := 0, j.Extras().Group
+		if top, found := highest[group]; found && group != "" && first[group] == j {
+			want = max(top-int(j.Priority), 0)
+		}
+		if int(j.Lift) != want {
+			return fmt.Errorf("job %d is lifted by %d, want %d", j.ID, j.Lift, want)
+		}
+	}
+	return nil
+}
+
 // inChain reports whether a job that is ending has kept its place. Its state does not say whether it
 // had one.
 func inChain(j *backlog.Job) bool {
 	for _, x := range [][2]string{{"groups", j.Extras().Group}, {"unique", j.Extras().Unique}} {
 		if chain := field(j.Queue, "chains", x[0]).MapIndex(reflect.ValueOf(x[1])); chain.IsValid() {
-			_, found := field(chain.Interface(), "others").Addr().Interface().(*backlog.Jobs).Get(j.ID)
-			return found
+			others := field(chain.Interface(), "others").Addr().Interface().(interface{ At(int) *backlog.Job })
+			at := 0
+			for others.At(at) != nil && others.At(at) != j {
+				at++
+			}
+			return others.At(at) == j
 		}
 	}
 	return false
+}
+
+// DrainIDs removes the jobs from memory as one worker would complete them, and returns their ids.
+func (d *Domain) DrainIDs() (ids []uint64) {
+	for _, b := range d.All {
+		for _, q := range b.Family.jobs.Queues().All {
+			for j := q.FirstReady(domain.Inline); j != nil; j = q.FirstReady(domain.Inline) {
+				ids = append(ids, j.ID)
+				b.Family.jobs.Move(j, backlog.Gone)
+			}
+		}
+	}
+	return ids
+}
+
+// ReadyJobs returns how many jobs a follower would deliver at once.
+func (x *Mirror) ReadyJobs() (n uint64) {
+	for _, f := range x.families {
+		n += f.jobs.Totals().Jobs[backlog.Ready]
+	}
+	return n
 }

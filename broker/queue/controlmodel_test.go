@@ -35,10 +35,10 @@ type controlModel struct {
 	accepted  map[uint64]int // the number of each id whose send has succeeded
 	runs      []*handlerRun
 	starts    []time.Time
-	latest    map[string]uint64 // the id that a group has last started
-	unordered map[uint64]bool   // requeued
-	ended     map[uint64]bool   // their end is submitted in this lifetime
-	excused   map[uint64]bool   // a handler has succeeded, or the operator has cancelled them
+	latest    map[string][]uint64 // the due time and the id of the job that a group has last started
+	unordered map[uint64]bool     // requeued
+	ended     map[uint64]bool     // their end is submitted in this lifetime
+	excused   map[uint64]bool     // a handler has succeeded, or the operator has cancelled them
 }
 
 // handlerRun is a handler, which runs until its reservation can be over.
@@ -84,7 +84,7 @@ func (m *controlModel) newEntry() entry {
 	e := entry{Body: []byte(strconv.Itoa(len(m.sent))), Group: oneOf(m, "", "a", "a", "b"), Unique: oneOf(m, m.keys...)}
 	e.HasGroup, e.HasUnique, e.HasReplace = e.Group != "", e.Unique != "", true
 	e.Replace = e.HasUnique && m.IntN(2) == 0
-	e.Priority, e.HasPriority = oneOf[int32](m, 0, 0, 0, 1), true
+	e.Priority, e.HasPriority = oneOf[int32](m, 0, 0, 0, 1, -100, 100), true
 	e.ExpiresAfter, e.HasExpiresAfter = 8, m.expires && m.IntN(3) == 0
 	e = delayedBy(oneOf[uint64](m, 0, 0, 0, 2500), e)
 	m.sent = append(m.sent, e)
@@ -140,9 +140,13 @@ func (m *controlModel) checkStart(run *handlerRun) {
 		tokens := modelBurst + int(m.Clock.Wall().Sub(start)/modelInterval)
 		m.check(m.policy.Rate == 0 || len(m.starts)-i <= tokens, "the rate is exceeded")
 	}
-	if group := run.job.Group; group != "" && m.policy.GroupConcurrency == 1 && !run.job.HasDelay && !m.unordered[run.MessageID] {
-		m.check(run.MessageID >= m.latest[group], "a job runs after its successor")
-		m.latest[group] = run.MessageID
+	if group := run.job.Group; group != "" && m.policy.GroupConcurrency == 1 && !m.unordered[run.MessageID] {
+		place := []uint64{run.SentAt, run.MessageID}
+		if run.job.HasDelay {
+			place[0] += run.job.Delay*1000 + uint64(run.job.DelayFraction)
+		}
+		m.check(slices.Compare(place, m.latest[group]) >= 0, "a job runs after its successor")
+		m.latest[group] = place
 	}
 }
 
@@ -329,7 +333,7 @@ func TestControlModel(t *testing.T) {
 	for seed := range uint64(size(40, 3000)) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			m := &controlModel{
-				Rand: rand.New(rand.NewPCG(seed, 64)), accepted: map[uint64]int{}, latest: map[string]uint64{},
+				Rand: rand.New(rand.NewPCG(seed, 64)), accepted: map[uint64]int{}, latest: map[string][]uint64{},
 				unordered: map[uint64]bool{}, excused: map[uint64]bool{},
 			}
 			m.world = world{storetest.New(t, storetest.Options{Seed: seed, Limits: func(l *bounds.Limits) {

@@ -168,7 +168,7 @@ func TestOnlyExclusiveJobsWaitAfterAFailover(t *testing.T) {
 	}{
 		"lines":       {settings{}, "plain", "a1 key"},
 		"rate":        {settings{Rate: 1000, HasRate: true}, "plain", "a1 key"},
-		"concurrency": {settings{Concurrency: 9, HasConcurrency: true}, "", "plain a1 key"},
+		"concurrency": {settings{Concurrency: 9, HasConcurrency: true}, "", "a1 key plain"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, nil)

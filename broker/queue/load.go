@@ -43,6 +43,8 @@ type loader struct {
 	ids  *ids
 	now  clock.Instant
 	wall time.Time
+	// overwritten is the job that a mirror had for the same row, or nil.
+	overwritten *backlog.Job
 }
 
 // add adds a row of a family's indexed table, and reports whether it is valid. It returns the job of
@@ -68,6 +70,7 @@ func (l loader) add(x *index, t store.Table, k store.Key, value []byte) (j *back
 		return nil, ok
 	}
 	if row, ok := rows.DecodeJob(k, value); ok && l.ids.issued(max(row.ID, row.Position)) {
+		x.jobs.Rearrange(&row, l.overwritten)
 		j = x.jobs.Load(row, l.now, l.wall)
 	}
 	return j, j != nil
@@ -101,7 +104,7 @@ func (d *Domain) LoadFamily(number uint32) error {
 }
 
 func (d *Domain) load(stored store.Reader) error {
-	l := loader{&d.ids, d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())}
+	l := loader{ids: &d.ids, now: d.Clock.Now(), wall: clock.Reached(d.Clock, d.Clock.Wall())}
 	for _, t := range indexedTables[1:] {
 		err := stored.Each(t, func(k store.Key, value []byte) (valid bool) {
 			d.With(k.Family, func(f *family) { _, valid = l.add(&f.index, t, k, value) })

@@ -65,7 +65,7 @@ func NewMirror(limits *bounds.Limits, c clock.Clock) *Mirror {
 // loader reads both clocks at one moment. A pause between the two readings would shift deadlines.
 func (x *Mirror) loader() loader {
 	for {
-		if l := (loader{&x.ids, x.clock.Now(), x.clock.Wall()}); x.clock.Now().Sub(l.now) < time.Millisecond {
+		if l := (loader{ids: &x.ids, now: x.clock.Now(), wall: x.clock.Wall()}); x.clock.Now().Sub(l.now) < time.Millisecond {
 			return l
 		}
 	}
@@ -128,7 +128,11 @@ func (x *Mirror) change(op store.Op, l loader) error {
 	f := x.families[k.Family]
 	if f == nil {
 		f = &mirroredFamily{index: newIndex(k.Family, x.limits, x.clock, &x.ids), expiredKeys: map[*dedup.Key]bool{}}
+		f.jobs.Env.Mirror = true
 		x.families[k.Family] = f
+	}
+	if id, _ := k.Number(); t == store.QueueMessages {
+		l.overwritten = f.jobs.Queue(k.Name).Find(id)
 	}
 	touched := f.forget(t, k, op.Verb == store.Delete)
 	if op.Verb != store.Delete {

@@ -224,13 +224,17 @@ func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key d
 		if job.options.Extras().KeepIsDefault && !f.domain.HasJobEndings() {
 			job = job.withKeepResolved(q.Policy())
 		}
-		if original := s.makeWay(f, batch, q, job); original != nil {
+		original, replaced := s.makeWay(f, batch, q, job)
+		if original != nil {
 			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
 			continue
 		}
 		j, first := job.instance(s.FirstID+uint64(i), f.Clock, now, wall), backlog.Ready
 		if j.DelayMs > 0 {
 			first = backlog.Delayed
+		}
+		if j.Chained() {
+			q.Arrange(j, backlog.Arrival{Replaced: replaced, RunAt: job.runAtMs > 0, StoresShift: f.domain.HasJobEndings()})
 		}
 		q.Add(j)
 		j.Save(batch, first, j.Details)
@@ -257,25 +261,30 @@ const (
 )
 
 // makeWay applies a job's unique key, just before the job would be stored. It returns the job that
-// makes it a duplicate, or else adds the cancellation of those that it replaces.
-func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original *backlog.Job) {
+// makes it a duplicate, or else adds the cancellation of those that it replaces, and returns the
+// one whose position is free.
+func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original, replaced *backlog.Job) {
 	owners := q.Owners(job.options.Extras().Unique)
 	if len(owners) > 0 && !job.replace {
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueDuplicate).Inc()
-		return owners[len(owners)-1]
+		return owners[len(owners)-1], nil
 	}
 	for _, j := range slices.Clone(owners) {
+		if j.InLane() {
+			replaced = j
+		}
 		if j.State() != backlog.Reserved {
 			f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
 			s.replaced = append(s.replaced, remove(f, batch, j, ending{state: wire.QueueJobStateCancelled}))
 		}
 	}
-	return nil
+	return nil, replaced
 }
 
 // publish makes the jobs visible, whose batch is durable. The step ends with announce.
 func (s sent) publish(f *family) {
 	for _, x := range s.replaced {
+		f.jobs.DropReplaced(x.job)
 		x.publish(f)
 	}
 	if s.last != nil {

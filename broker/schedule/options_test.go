@@ -28,6 +28,23 @@ func TestUniqueOccurrencesDoNotPileUp(t *testing.T) {
 	w.takes("first@00:04 latest@00:04")
 }
 
+// The queue is two minutes behind, and the schedule replaces its job every minute.
+func TestReplacedOccurrenceKeepsItsPosition(t *testing.T) {
+	w := newWorld(t, nil)
+	w.session().define(uniquely("latest", true))
+	w.nextMinute()
+	other := &wire.QueueEnqueueRequest{Route: jobQueue, Body: []byte("other")}
+	equal(t, w.session().Call(wire.TypeQueueEnqueue, other, nil), 0)
+	w.nextMinute()
+	w.PowerCut(0)
+	w.nextMinute()
+	var reply wire.QueueTakeReply
+	equal(t, w.session().Call(wire.TypeQueueTake, &wire.QueueTakeRequest{Selector: jobQueue, Reservation: 9, Batch: 9}, &reply), 0)
+	equal(t, len(reply.Deliveries), 2)
+	equal(t, string(reply.Deliveries[1].Body), "other")
+	equal(t, reply.Deliveries[0].SentAt > reply.Deliveries[1].SentAt, true)
+}
+
 func TestOptionsReachTheJobsAndOutlastARestart(t *testing.T) {
 	w := newWorld(t, nil)
 	o := uniquely("a", false)

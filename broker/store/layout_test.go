@@ -169,6 +169,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	connect()
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
 	writeControlLayouts(t, s)
+	writeOrderLayouts(t, w, s)
 	writeHoldLayouts(t, s)
 	writeStreamControlLayouts(t, s)
 	writeConsumerLayouts(t, s)

@@ -51,6 +51,8 @@ func controlBatch() *wire.QueueEnqueueBatchRequest {
 			Priority: int32(i*30 - 100), HasPriority: true, KeepFinished: controlKeepMs, HasKeepFinished: true,
 		}
 	}
+	// Its due time is rounded up, so from format 10 on the jobs behind it store a shift of 1 ms.
+	entries[0].ExpiresAfter, entries[0].HasExpiresAfter = 86_400, true
 	entries[1].MaxAttempts, entries[1].HasMaxAttempts = 1, true
 	blocked := &entries[3]
 	blocked.HasKeepFinished, blocked.DefaultKeepFinished, blocked.HasDefaultKeepFinished = false, controlKeepMs, true

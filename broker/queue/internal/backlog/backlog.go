@@ -31,6 +31,8 @@ type Env struct {
 	Clock  clock.Clock
 	// HighestID returns an id that no present job exceeds, and every later one does.
 	HighestID func() uint64
+	// Mirror is set on a follower, which cannot know whose turn it is.
+	Mirror bool
 }
 
 // Totals are the counts of a family.
@@ -57,6 +59,7 @@ type Backlog struct {
 	turns     uint64    // jobs that were unblocked so far
 	readied   []*Queue  // in which jobs have become ready in this step
 	emptied   list.List // of the *Queue whose idle time has begun, the earliest first
+	replaced  *Job      // during DropReplaced
 
 	holders     map[uint64]*Holder
 	progress    map[*Job]string // of reservations
@@ -174,7 +177,7 @@ func (b *Backlog) Load(row rows.Job, now clock.Instant, wall time.Time) *Job {
 	case d.Expired(now):
 		to = Delayed // out of reach until its timer makes it a dead letter: a start writes nothing
 	case to == Delayed && d.Position == 0:
-		j.At = until(time.UnixMilli(j.DueMs), domain.Ms(d.DelayMs))
+		j.At = until(time.UnixMilli(j.JoinMs()), domain.Ms(d.DelayMs))
 		if j.At <= now {
 			to = Ready
 		}

@@ -3,7 +3,6 @@ package backlog
 import (
 	"cmp"
 	"container/list"
-	"math"
 	"slices"
 	"time"
 
@@ -14,18 +13,21 @@ import (
 )
 
 // chain has the due jobs of one group, or of one unique key: the reserved ones first, then the others
-// by id. Only a job that is at the front of both its chains can be ready; the others are blocked
-// . All this follows from the rows, so it is never stored, and move keeps it true in both
+// by JoinMs and id. Only a job that is at the front of both its chains can be ready; the others are
+// blocked. All this follows from the rows, so it is never stored, and move keeps it true in both
 // directions.
 type chain struct {
 	name            string
-	running, others Jobs // a running job is reserved or a stub
+	running, others sequence // a running job is reserved or a stub
 
 	owners []*Job // of a unique key: the jobs that have taken it, whether or not they are due
 
 	blocked int           // of a group
 	since   clock.Instant // when it last lost its first job, or began to block
 	held    *list.Element // in chains.held while it blocks a job
+
+	undelayedMs int64   // the latest JoinMs of a job without a delay
+	urgency     urgency // of a group
 }
 
 // chains are those of a queue.
@@ -68,18 +70,21 @@ func (c *chain) place(j *Job, to State, d *rows.Details) (headLeft bool) {
 	if c == nil {
 		return false
 	}
-	_, ran := c.running.Delete(j.ID)
-	_, waited := c.others.Delete(j.ID)
+	ran := c.running.remove(j)
+	waited := c.others.remove(j)
+	if d.DelayMs == 0 && !j.erased && to != Dead {
+		c.undelayedMs = max(c.undelayedMs, j.JoinMs())
+	}
 	switch {
 	case to.Held():
-		c.running.Load(j.ID, j)
+		c.running.add(j)
 	case to == Dead, to == Gone:
-		next, _, found := c.others.Min()
-		return waited && (!found || next > j.ID)
+		next := c.others.At(0)
+		return waited && (next == nil || aheadInChain(j, next))
 	case to == Storing && d.DelayMs > 0, to == Delayed && d.Position == 0: // it is not due yet
 	case (to == Settling || to == Completing) && !ran && !waited: // it ends without ever holding up another
 	default:
-		c.others.Load(j.ID, j)
+		c.others.add(j)
 	}
 	return false
 }
@@ -93,8 +98,8 @@ func (c *chain) admits(j *Job, width int) bool {
 	if room <= 0 {
 		return false
 	}
-	last, _, found := c.others.GetAt(room - 1)
-	return !found || j.ID <= last
+	last := c.others.At(room - 1)
+	return last == nil || !aheadInChain(last, j)
 }
 
 // groupWidth returns how many jobs of a group may run at once.
@@ -119,7 +124,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	unique.place(j, to, d)
 	switch {
 	case group == nil:
-	case to == Delayed && d.Position == 0:
+	case to == Delayed && d.Position == 0 && !d.Expired(b.Env.Clock.Now()):
 		t.upcoming.Set(j)
 	case j.state == Delayed:
 		t.upcoming.Delete(j)
@@ -137,11 +142,14 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	dropIfEmpty(t.unique, unique)
 }
 
-// changeInChain is changeState, and also counts the blocked jobs of the job's group.
+// changeInChain is changeState, and also tracks the ready and blocked jobs of the job's group.
 func (b *Backlog) changeInChain(j *Job, to State, d *rows.Details) {
 	t, was := j.Queue.chains, j.state
-	b.changeState(j, to, d)
+	b.changeState(j, to, withLift(d, 0))
 	group := t.groups[j.Extras().Group]
+	if group != nil {
+		group.urgency.track(j, was)
+	}
 	switch {
 	case group == nil || (was == Blocked) == (to == Blocked):
 	case to == Blocked:
@@ -166,33 +174,30 @@ func (b *Backlog) refreshFront(c *chain, width int) {
 	}
 	room := width - c.running.Len()
 	for at := max(room-1, 0); at <= room; at++ {
-		if _, j, found := c.others.GetAt(at); found {
-			b.refresh(j)
+		if j := c.others.At(at); j != nil {
+			b.refresh(j, true)
 		}
 	}
 }
 
-// refresh blocks or unblocks a job as its chains now say. An unblocked one goes last, so that groups
-// take turns.
-func (b *Backlog) refresh(j *Job) {
+// refresh blocks or unblocks a job as its chains now say. An unblocked one keeps its position,
+// unless it takes its turn after another job.
+func (b *Backlog) refresh(j *Job, takesTurn bool) {
 	switch {
 	case j.state == Ready && !j.Queue.atFront(j):
 		b.changeInChain(j, Blocked, j.Details)
 	case j.state == Blocked && j.Queue.atFront(j):
-		b.turns++
-		b.changeInChain(j, Ready, b.last(j.Details))
+		d := j.Details
+		if takesTurn {
+			d = b.inTurn(j)
+		}
+		b.changeInChain(j, Ready, d)
 		j.Queue.markReadied()
 	}
 }
 
 // head returns the first job of a chain that has one.
-func (c *chain) head() *Job {
-	_, head, found := c.running.Min()
-	if !found {
-		_, head, _ = c.others.Min()
-	}
-	return head
-}
+func (c *chain) head() *Job { return cmp.Or(c.running.At(0), c.others.At(0)) }
 
 // HeldGroup is a group with a blocked job.
 type HeldGroup struct {
@@ -255,29 +260,4 @@ func (j *Job) ReleaseUniqueKey() {
 		c.owners = slices.DeleteFunc(c.owners, func(owner *Job) bool { return owner == j })
 		j.Queue.backlog.replaced.Delete(j.ID)
 	}
-}
-
-// dueTolerance is how far ahead of its own timer a job may be made due by overdueBefore. A larger
-// difference comes from a step of the wall clock.
-const dueTolerance = 50 * time.Millisecond
-
-func dueBefore(a, b *Job) bool {
-	return cmp.Or(cmp.Compare(a.Extras().Group, b.Extras().Group), cmp.Compare(a.DueMs, b.DueMs),
-		cmp.Compare(a.ID, b.ID)) < 0
-}
-
-// overdueBefore returns a job of the same group that is due no later but still delayed, or nil.
-// Timers of the same time fire in any order, and deadlines that come from the wall clock differ a
-// little. So a job lets that one go first, or it would overtake it.
-func (b *Backlog) overdueBefore(j *Job) (earlier *Job) {
-	if j.Extras().Group == "" || j.Queue.chains.upcoming.Len() == 0 {
-		return nil
-	}
-	j.Queue.chains.upcoming.Ascend(&Job{Details: j.Details, DueMs: math.MinInt64}, func(first *Job) bool {
-		if dueBefore(first, j) && first.At <= b.Env.Clock.Now().Add(dueTolerance) {
-			earlier = first
-		}
-		return false
-	})
-	return earlier
 }

@@ -12,7 +12,8 @@ import (
 
 // Lane has the ready jobs of one queue with one kind of payload, in the order of delivery (Q-07,
 // A worker takes jobs up to some kind, and passes the others (T-24), which so costs nothing.
-// A job has the position of its id until it is requeued behind the highest id of that moment.
+// A job has the position of its id until it is requeued behind the highest id of that moment. A
+// replacement inherits a position.
 type Lane struct {
 	// Passes is for the watch of stranded lanes. It is 0 in a new lane, and after a delivery.
 	Passes uint8
@@ -23,13 +24,13 @@ type Lane struct {
 	joined  uint64                // when, by Backlog.joins
 }
 
-func (j *Job) moved() bool { return j.Position != 0 || j.Priority != 0 }
+func (j *Job) moved() bool { return j.Position != 0 || j.urgency() != 0 }
 
 // deliveredBefore is the order of delivery.
 func deliveredBefore(a, b *Job) bool {
 	switch atA, atB := cmp.Or(a.Position, a.ID), cmp.Or(b.Position, b.ID); {
-	case a.Priority != b.Priority:
-		return a.Priority > b.Priority
+	case a.urgency() != b.urgency():
+		return a.urgency() > b.urgency()
 	case atA != atB:
 		return atA < atB
 	case a.Position == 0 || b.Position == 0: // the other one was requeued behind it
@@ -73,7 +74,7 @@ func (l *Lane) Heads(yield func(*Job) bool) {
 		if head == nil || !yield(head) {
 			return
 		}
-		priority = head.Priority - 1
+		priority = int8(head.urgency() - 1)
 	}
 }
 

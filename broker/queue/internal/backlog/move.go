@@ -48,9 +48,7 @@ func (q *Queue) Publish(firstID uint64, last *Job, count uint64) {
 		case j.At > now:
 			b.Move(j, Delayed)
 		default:
-			for earlier := b.overdueBefore(j); earlier != nil; earlier = b.overdueBefore(j) {
-				b.makeReady(earlier, earlier.Details)
-			}
+			b.admitOverdue(j)
 			b.makeReady(j, j.Details)
 		}
 	}
@@ -182,13 +180,29 @@ func (b *Backlog) Requeued(before *rows.Details, delay time.Duration) *rows.Deta
 func (b *Backlog) EndDelay(j *Job) {
 	if earlier := b.overdueBefore(j); earlier != nil {
 		b.wheel.Add(j)
-		j = earlier
+		b.makeDue(earlier)
+		return
 	}
-	b.MakeDue(j)
+	if !b.postpone(j) {
+		b.makeDue(j)
+	}
 }
 
-// MakeDue is EndDelay without regard to other jobs. A requeued job goes last.
+// MakeDue is EndDelay in one step, however many jobs must go first.
 func (b *Backlog) MakeDue(j *Job) {
+	b.admitOverdue(j)
+	b.EndDelay(j)
+}
+
+// admitOverdue makes the delayed jobs ready that a job must not overtake.
+func (b *Backlog) admitOverdue(j *Job) {
+	for earlier := b.overdueBefore(j); earlier != nil; earlier = b.overdueBefore(j) {
+		b.makeDue(earlier)
+	}
+}
+
+// makeDue is EndDelay without regard to other jobs. A requeued job goes last.
+func (b *Backlog) makeDue(j *Job) {
 	d := j.Details
 	if d.Position != 0 {
 		d = b.last(d)

@@ -188,7 +188,7 @@ func (r *review) Expire() {
 		if j.state == Dead {
 			b.timeDeadLetter(j)
 		} else if j.Chained() {
-			b.refresh(j)
+			b.refresh(j, false)
 		}
 	}
 	if len(slice) < bounds.StorageSliceMax {
@@ -202,7 +202,7 @@ func (r *review) Expire() {
 // has done so.
 func (b *Backlog) BlockEarly(j *Job) bool {
 	if j.Queue.review != nil && j.Chained() {
-		b.refresh(j)
+		b.refresh(j, false)
 	}
 	return j.state == Blocked
 }

@@ -3,8 +3,8 @@
 // the backlog.
 //
 // Records stay in the store. Memory has only an [Index] with two numbers for each queue, which a
-// follower's mirror keeps too. One sweep at a time reads a slice of the records that must go and
-// deletes them, so the counts stay exact.
+// follower's mirror keeps too, and the ids of the next records to evict. One sweep at a time reads a
+// slice of the records that must go and deletes them, so the counts stay exact.
 //
 // [Endings] has the latest endings in memory, also of jobs without a record.
 //
@@ -34,7 +34,8 @@ type Index struct {
 
 type queueRecords struct {
 	count    int64
-	lowestID uint64 // none has a lower one
+	lowestID uint64  // none has a lower one, apart from those that a search has found
+	search   *search // nil unless records are being evicted
 }
 
 // NewIndex returns an index without records.
@@ -101,16 +102,25 @@ func (x Reader) reachedMs() uint64 {
 
 // Get returns the record of a finished job. Its state is unknown if there is none.
 func (x Reader) Get(path string, id uint64) (wire.QueueJobRecord, error) {
-	key := store.QueueRecords.At(x.Family.Number, path, id)
-	value, found, err := x.Family.Store.Get(key)
-	if found {
-		if r, ok := rows.DecodeRecord(store.Split(key), value); !ok {
-			err = x.Family.Store.Corrupt(key)
-		} else if r.ExpiryMs > x.reachedMs() {
-			return x.WithLastError(r)
-		}
+	r, _, err := x.read(path, id)
+	if r != nil && r.ExpiryMs > x.reachedMs() {
+		return x.WithLastError(r)
 	}
 	return wire.QueueJobRecord{ID: id}, err
+}
+
+// read returns a stored record and the size of its row, or nil.
+func (x Reader) read(path string, id uint64) (*rows.Record, int, error) {
+	key := store.QueueRecords.At(x.Family.Number, path, id)
+	value, found, err := x.Family.Store.Get(key)
+	if !found {
+		return nil, 0, err
+	}
+	r, ok := rows.DecodeRecord(store.Split(key), value)
+	if !ok {
+		return nil, 0, x.Family.Store.Corrupt(key)
+	}
+	return r, len(value), nil
 }
 
 // WithLastError completes a record. The reason is empty if it was deleted meanwhile.

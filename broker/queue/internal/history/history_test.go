@@ -1,7 +1,9 @@
 package history
 
 import (
+	"cmp"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -117,4 +119,55 @@ func TestPurgeCountsOneQueue(t *testing.T) {
 	if purged != 2 {
 		t.Errorf("purged %d, want 2", purged)
 	}
+}
+
+// Jobs finish long after their sending and in any order, and there are more than one slice can read.
+func TestRecordsAreEvictedInTheOrderOfFinishing(t *testing.T) {
+	const path, n = "r/a/q", 3 * bounds.StorageSliceMax
+	for _, spread := range []uint64{1, 50, 10 * n} {
+		x, random := newFixture(t, n), rand.New(rand.NewPCG(spread, 70))
+		var records []*rows.Record
+		var batch store.Batch
+		for id := range uint64(n) {
+			r := &rows.Record{ExpiryMs: math.MaxInt64}
+			r.ID, r.SentAt, r.FinishedAt = id+1, id, id+random.Uint64N(spread)
+			r.Save(&batch, 1, path)
+			x.index.Add(path, r.ID, r.ExpiryMs)
+			records = append(records, r)
+		}
+		x.family.Submit(batch, 0, func() {})
+		(<-x.lock.done)()
+		slices.SortFunc(records, func(a, b *rows.Record) int { // the last to finish first
+			return cmp.Or(cmp.Compare(b.FinishedAt, a.FinishedAt), cmp.Compare(b.ID, a.ID))
+		})
+		for _, limit := range []int64{n - 1, n - 100, n / 2} {
+			x.family.Limits.QueueRecordsMax = limit
+			x.Schedule()
+			for sweeps := 0; x.index.Len() > limit && sweeps < n; sweeps++ {
+				x.sweep(0)
+			}
+			var want []uint64
+			for _, r := range records[:limit] {
+				want = append(want, r.ID)
+			}
+			slices.Sort(want)
+			slices.Reverse(want)
+			x.expect(path, want...)
+		}
+	}
+}
+
+func TestRecordThatExpiresAfterASearchIsCountedOnce(t *testing.T) {
+	x := newFixture(t, 2*searchShare)
+	for id := range uint64(2*searchShare + 1) {
+		x.finish("r/a/q", id+1, time.Duration(id+1)*time.Second)
+	}
+	x.sweep(0) // selects three records, and evicts one
+	x.sweep(2 * time.Second)
+	x.family.Limits.QueueRecordsMax = 1
+	for range 4 * searchShare {
+		x.Schedule()
+		x.sweep(0)
+	}
+	x.expect("r/a/q", 2*searchShare+1)
 }

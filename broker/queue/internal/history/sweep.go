@@ -144,44 +144,24 @@ func (s *Sweeper) proceed(succeeded bool) {
 	}
 }
 
-// evict deletes the oldest records of the queue with the most, so that one queue cannot take the
-// results of another.
-func (s *Sweeper) evict(excess int64) {
-	path, own := s.index.largest()
-	from, most := own.lowestID, int(min(excess, bounds.StorageSliceMax))
-	own.lowestID = math.MaxUint64 // so that records which arrive meanwhile can lower it
-	s.sweepQueue(path, from, most, store.Buffered, func(count int, next uint64, err error) {
-		own.lowestID = min(own.lowestID, next)
-		s.reportEvicted(count)
-		s.proceed(err == nil && count > 0)
-	})
-}
-
-// purgeSlice deletes the next slice of a purged queue's records.
+// purgeSlice starts to delete the next slice of a purged queue's records.
 func (s *Sweeper) purgeSlice(p *purge) {
-	s.sweepQueue(p.path, p.from, bounds.StorageSliceMax, 0, func(count int, next uint64, err error) {
-		p.from, p.count = next, p.count+uint64(count)
-		if count < bounds.StorageSliceMax {
-			s.purges = s.purges[1:]
-			p.done(p.count, err)
-		}
-		s.Schedule()
-	})
-}
-
-// sweepQueue starts to delete a number of a queue's records from an id on. done runs with the lock.
-func (s *Sweeper) sweepQueue(
-	path string, from uint64, most int, within time.Duration, done func(count int, next uint64, err error),
-) {
 	s.running = true
 	s.family.Then(func() {
 		var due []rows.Expiry
-		end := store.QueueRecords.End(s.family.Number, path)
-		err := Reader{s.family}.scan(path, from, end, false, func(r *rows.Record, size int) bool {
-			due, from = append(due, r.Expiry(s.family.Number, path, size)), r.ID+1
-			return len(due) < most
+		end := store.QueueRecords.End(s.family.Number, p.path)
+		err := Reader{s.family}.scan(p.path, p.from, end, false, func(r *rows.Record, size int) bool {
+			due, p.from = append(due, r.Expiry(s.family.Number, p.path, size)), r.ID+1
+			return len(due) < bounds.StorageSliceMax
 		})
-		s.erase(due, within, func() { done(len(due), from, err) })
+		s.erase(due, 0, func() {
+			p.count += uint64(len(due))
+			if len(due) < bounds.StorageSliceMax {
+				s.purges = s.purges[1:]
+				p.done(p.count, err)
+			}
+			s.Schedule()
+		})
 	})
 }
 

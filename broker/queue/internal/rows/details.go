@@ -20,7 +20,7 @@ type Details struct {
 	extras                   *Extras       // nil if it has none
 	DelayMs, LifetimeMs      int64         // from sending; 0 for none
 	Expiry                   clock.Instant // the end of the lifetime; it is not stored
-	Position                 uint64        // the id behind which it was requeued; 0 for its own
+	Position                 uint64        // the id behind which it was requeued or has replaced a job; 0 for its own
 	ReadyMs                  int64         // Unix time at which it is ready after it was requeued
 	HoldMs                   int64         // the length of that delay, or of a kept reservation
 	Attempts, MaxAttempts    uint32
@@ -29,7 +29,9 @@ type Details struct {
 	Losses                   uint8  // counted up to queue_suspect_losses
 	Cause                    Cause  // replaces the reason
 	Priority                 int8
-	Attached                 bool // it has an attachment; the IDs of files are only in the store
+	Lift                     uint8 // what its group adds to the priority while it is ready; it is not stored
+	Relative                 bool  // it is chained, and only elapsed time ends its delay; it is not stored
+	Attached                 bool  // it has an attachment; the IDs of files are only in the store
 }
 
 // Extras are the details that only job control needs. They are kept apart so that other jobs do not
@@ -38,8 +40,10 @@ type Extras struct {
 	Group, Unique string
 	KeepMs        int64  // how long its record stays, if HasKeep
 	HasKeep       bool   // otherwise the policy decides
+	StoresShift   bool   // ShiftMs is in the row, which needs format 10
 	KeepIsDefault bool   // a policy with keep_finished precedes KeepMs
 	Undecodable   uint32 // Unix time in seconds since which no worker could decode it, or 0
+	ShiftMs       int64  // how long after its due time it stands in its chains, because a clock was set back
 	DeadMs        int64  // Unix time of its death, or 0 if that is unknown
 	Turn          uint64 // orders jobs with the same position; it is not stored
 }

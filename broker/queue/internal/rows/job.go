@@ -134,15 +134,19 @@ const priorityOffset = bounds.QueuePriorityMax
 func storedPriority(priority int8) uint64 { return uint64(int(priority) + priorityOffset) }
 
 // appendExtension adds the milliseconds of delay and lifetime, the priority, keep_finished plus 1
-// or else 0, the time of death, 1 for a stub, and the names. From format 10 on, two numbers follow
-// unless both are 0: 1 if keep_finished is a default, and the time since which the job is undecodable.
+// or else 0, the time of death, 1 for a stub, and the names. From format 10 on, two numbers may
+// follow: 1 if keep_finished is a default, and the time since which the job is undecodable. After
+// those, a shift may follow. The row ends before numbers that are all 0.
 func (j *Job) appendExtension(row []byte) []byte {
 	x := j.Extras()
 	row = store.AppendNumbers(row, uint64(j.DelayMs%1000), uint64(j.LifetimeMs%1000), storedPriority(j.Priority),
 		uint64(x.KeepMs)+flag(x.HasKeep), uint64(x.DeadMs), flag(j.Stub))
 	row = appendNames(row, x.Group, x.Unique)
-	if x.KeepIsDefault || x.Undecodable != 0 {
+	if x.KeepIsDefault || x.Undecodable != 0 || x.StoresShift {
 		row = store.AppendNumbers(row, flag(x.KeepIsDefault), uint64(x.Undecodable))
+	}
+	if x.StoresShift {
+		row = store.AppendNumbers(row, uint64(x.ShiftMs))
 	}
 	return row
 }
@@ -150,7 +154,7 @@ func (j *Job) appendExtension(row []byte) []byte {
 // readExtension undoes appendExtension.
 func readExtension(rest []byte, d *Details) (isStub, ok bool) {
 	var x Extras
-	var delay, lifetime, priority, keep, deadMs, stub uint64
+	var delay, lifetime, priority, keep, deadMs, stub, shift uint64
 	rest, ok = store.ReadNumbers(rest, &delay, &lifetime, &priority, &keep, &deadMs, &stub)
 	if ok {
 		x.Group, x.Unique, rest, ok = cutNames(rest)
@@ -158,15 +162,19 @@ func readExtension(rest []byte, d *Details) (isStub, ok bool) {
 	if ok && len(rest) > 0 {
 		var isDefault, undecodable uint64
 		rest, ok = store.ReadNumbers(rest, &isDefault, &undecodable)
+		if ok && len(rest) > 0 {
+			rest, ok = store.ReadNumbers(rest, &shift)
+		}
+		x.ShiftMs, x.StoresShift = int64(shift), shift > 0
 		x.KeepIsDefault, x.Undecodable = isDefault == 1, uint32(undecodable)
-		ok = ok && isDefault <= min(keep, 1) && undecodable <= math.MaxUint32 && isDefault+undecodable > 0
+		ok = ok && isDefault <= min(keep, 1) && undecodable <= math.MaxUint32 && max(isDefault, undecodable, shift) > 0
 	}
 	x.KeepMs, x.HasKeep, x.DeadMs = int64(max(keep, 1)-1), keep > 0, int64(deadMs)
 	d.DelayMs, d.LifetimeMs = d.DelayMs+int64(delay), d.LifetimeMs+int64(lifetime)
 	d.Priority = int8(int64(priority) - priorityOffset)
 	d.SetExtras(x)
 	return stub == 1, ok && len(rest) == 0 && max(delay, lifetime) < 1000 && priority <= 2*priorityOffset &&
-		keep <= bounds.QueueKeepMsMax+1 && deadMs <= math.MaxInt64 && stub <= 1
+		keep <= bounds.QueueKeepMsMax+1 && deadMs <= math.MaxInt64 && stub <= 1 && shift <= math.MaxInt64/2
 }
 
 // appendNames adds a group and a unique key behind their lengths.

@@ -1,0 +1,79 @@
+package backlog
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/tidwall/btree"
+)
+
+// sequence is a set of jobs in the order of their chain. Most chains have one job, so it is a sorted
+// slice until it outgrows fewJobs.
+type sequence struct {
+	few  []*Job
+	many *btree.BTreeG[*Job] // nil while few is in use
+}
+
+const fewJobs = 16
+
+// compareInChain is the order of all chains. Because they share it, two jobs never wait for each other.
+func compareInChain(a, b *Job) int {
+	return cmp.Or(cmp.Compare(a.JoinMs(), b.JoinMs()), cmp.Compare(a.ID, b.ID))
+}
+
+func aheadInChain(a, b *Job) bool { return compareInChain(a, b) < 0 }
+
+// Len returns the number of jobs.
+func (s *sequence) Len() int {
+	if s.many != nil {
+		return s.many.Len()
+	}
+	return len(s.few)
+}
+
+// At returns the job with an index, or nil.
+func (s *sequence) At(i int) (j *Job) {
+	switch {
+	case i < 0 || i >= s.Len():
+	case s.many != nil:
+		j, _ = s.many.GetAt(i)
+	default:
+		j = s.few[i]
+	}
+	return j
+}
+
+func (s *sequence) last() *Job { return s.At(s.Len() - 1) }
+
+// add inserts a job that the sequence does not have.
+func (s *sequence) add(j *Job) {
+	if len(s.few) == fewJobs {
+		s.many = btree.NewBTreeGOptions(aheadInChain, btree.Options{NoLocks: true})
+		for _, other := range s.few {
+			s.many.Load(other)
+		}
+		s.few = nil
+	}
+	if s.many != nil {
+		s.many.Load(j)
+		return
+	}
+	at, _ := slices.BinarySearchFunc(s.few, j, compareInChain)
+	s.few = slices.Insert(s.few, at, j)
+}
+
+// remove deletes a job, and reports whether the sequence had it.
+func (s *sequence) remove(j *Job) (found bool) {
+	if s.many != nil {
+		_, found = s.many.Delete(j)
+		if s.many.Len() == 0 {
+			s.many = nil
+		}
+		return found
+	}
+	at := slices.Index(s.few, j)
+	if at >= 0 {
+		s.few = slices.Delete(s.few, at, at+1)
+	}
+	return at >= 0
+}
