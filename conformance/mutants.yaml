@@ -4460,6 +4460,30 @@
     put: |-
       if !fault("consumer.jobs-without-position") { f.saveProgress(&batch, c) }; c.writes++
 
+- id: consumer.forgets-passed-streams
+  side: broker
+  breaks: [S-98]
+  what: stores a position that has passed a stream, but not the stream's offset
+  killed_by: [STREAM-CONSUMER-PASSING]
+  edits:
+  - file: broker/consumer/family.go
+    find: |-
+      c.passed.save(batch, f.Number, c.queue.Path())
+    put: |-
+      if c.passed.save(batch, f.Number, c.queue.Path()); fault("consumer.forgets-passed-streams") { for path := range c.passed.byPath { batch.Delete(passedKey(f.Number, c.queue.Path(), path)) }; batch.Set(positionKey(f.Number, c.queue.Path()), encodeProgress(c.progress, 0)) }
+
+- id: consumer.revives-deleted
+  side: broker
+  breaks: [S-96]
+  what: lets a watch create a deleted consumer again
+  killed_by: [STREAM-CONSUMER-WATCH]
+  edits:
+  - file: broker/consumer/watch.go
+    find: |-
+      case given.dataID == dataID:
+    put: |-
+      case given.dataID == dataID && !fault("consumer.revives-deleted"):
+
 - id: consumer.forged-header
   side: broker
   breaks: [S-93]

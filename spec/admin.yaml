@@ -1126,11 +1126,14 @@ types:
       - {name: reason, type: string, optional: true, doc: "The limit or error at which it has stopped."}
       - {name: stopped_seconds, type: seconds, doc: "How long a record has waited without any job being made. It is 0 if the window of a paused queue is full, and restarts with the broker."}
       - {name: position, type: u64, doc: "The first offset of the selector's scope that it has not examined."}
-      - {name: unread, type: u64, doc: "Offsets that it has not examined, including those that will not match."}
+      - {name: unread, type: u64, doc: "Offsets that it has not examined or has passed, including those that will not match."}
       - {name: unfinished, type: u64, doc: "Unfinished jobs of its queue."}
       - {name: lag, type: u64, doc: "The sum of unread and unfinished."}
       - {name: removed, type: u64, doc: "Offsets that retention or deletion removed before it read them."}
       - {name: retention_percent, type: u32, doc: "The largest part of a stream's age or size limit that unread records take. At 100 they are removed. It is a few seconds old, and a size is estimated."}
+      - {name: passed_streams, type: u32, optional: true, doc: "Streams that have their share of the window, so that it passes their records and catches up later."}
+      - {name: passed_offsets, type: u64, optional: true, doc: "The part of unread that belongs to those streams."}
+      - {name: furthest_passed, type: string, optional: true, doc: "The route of the stream with the most passed offsets."}
   schedule:
     doc: One definition.
     fields:

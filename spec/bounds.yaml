@@ -1278,6 +1278,18 @@ bounds:
     {default: 1048576, unit: "bytes of jobs", scope: "one write of a consumer; a family has about four in flight", chosen_by: local, reaction: none,
      beyond: "continue with the next write",
      because: "Consumers must leave storage_pending_bytes_max to requests."}
+  stream_consumer_stream_jobs_max:
+    {default: 100, least: 4, unit: "unfinished jobs of one stream", scope: "consumer with the order stream", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "it passes the stream's records, and catches up later",
+     because: "One failing stream must not fill the window."}
+  stream_consumer_passed_streams_max:
+    {default: 1024, least: 0, unit: "passed streams", scope: "consumer", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "further streams fill the window, at which it stops reading",
+     because: "Each takes a row and memory."}
+  stream_consumer_small_window_max:
+    {default: 16, least: 0, unit: "unfinished jobs that wait behind no other, and new dead letters", scope: "consumer whose quota or queue is full", chosen_by: peer, operator_may_change: true, reaction: defer,
+     beyond: "it stops reading until jobs finish",
+     because: "Workers must be able to work off stored records, but jobs beyond a limit must stay few."}
   stream_consumer_wait_secs_max:
     {default: 300, unit: "s", scope: "621", chosen_by: peer, reaction: clamp,
      beyond: "treated as 300",

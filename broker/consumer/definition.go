@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
@@ -101,8 +102,12 @@ func sameSet(a, b []string) bool {
 }
 
 // A consumer has two rows, so that a write of jobs does not repeat its definition. Both are named
-// by the path of the queue, and the position has a suffix.
-const positionSuffix = "p"
+// by the path of the queue, and the position has a suffix. Each passed stream adds a row, whose
+// suffix ends with the stream's path.
+const (
+	positionSuffix = "p"
+	passedPrefix   = "s"
+)
 
 func definitionKey(family uint32, path string) []byte {
 	return store.StreamConsumers.Key(family, path, nil)
@@ -110,6 +115,10 @@ func definitionKey(family uint32, path string) []byte {
 
 func positionKey(family uint32, path string) []byte {
 	return store.StreamConsumers.Key(family, path, []byte(positionSuffix))
+}
+
+func passedKey(family uint32, path, streamPath string) []byte {
+	return store.StreamConsumers.Key(family, path, []byte(passedPrefix+streamPath))
 }
 
 func (d *definition) encode() []byte { return domain.Encode(&d.StreamUpdateConsumerRequest) }
@@ -128,9 +137,36 @@ func decodeDefinition(path string, value []byte) *definition {
 	return def
 }
 
-func encodeProgress(p stream.Progress) []byte { return store.AppendNumbers(nil, p.Next, p.Removed) }
+// encodeProgress returns the row of a position. It counts the rows of the passed streams, if there
+// are any, so that the loss of one is noticed.
+func encodeProgress(p stream.Progress, passed int) []byte {
+	value := store.AppendNumbers(nil, p.Next, p.Removed)
+	if passed > 0 {
+		value = store.AppendNumbers(value, uint64(passed))
+	}
+	return value
+}
 
-func decodeProgress(value []byte) (p stream.Progress, ok bool) {
+func decodeProgress(value []byte) (p stream.Progress, passed uint64, ok bool) {
 	rest, ok := store.ReadNumbers(value, &p.Next, &p.Removed)
-	return p, ok && len(rest) == 0
+	if ok && len(rest) > 0 {
+		rest, ok = store.ReadNumbers(rest, &passed)
+	}
+	return p, passed, ok && len(rest) == 0
+}
+
+func (p *passedStream) encode() []byte { return store.AppendNumbers(nil, p.next, p.end, p.counted) }
+
+// decodePassed returns the passed stream in a row, or nil if the row is invalid.
+func decodePassed(suffix string, value []byte) *passedStream {
+	p := &passedStream{share: shareLeast}
+	path, isPassed := strings.CutPrefix(suffix, passedPrefix)
+	rest, ok := store.ReadNumbers(value, &p.next, &p.end, &p.counted)
+	if !isPassed || !ok || len(rest) > 0 || p.next >= p.end || p.counted > p.end-p.next {
+		return nil
+	}
+	if p.route, ok = domain.RouteOf(&route.Stream, path); !ok {
+		return nil
+	}
+	return p
 }

@@ -12,6 +12,9 @@
 //	watch.go       the requests that wait for a consumer to disappear
 //	family.go      the consumers of a family, and whose turn it is
 //	feeding.go     one turn
+//	admission.go   which records of a turn become jobs: the shares of streams, and the small window
+//	passing.go     the streams whose records the position has passed
+//	catching_up.go their jobs
 //	job.go         the job of a record
 //	retention.go   how near retention is to unread records
 //	stored.go      load, check and salvage

@@ -35,6 +35,10 @@ type consumer struct {
 	nearness nearness
 	wake     func() // asks for a turn, from any goroutine and under any lock
 
+	passed      passedStreams
+	passedFirst bool // in its next turn. It alternates, so that neither they nor the position starve
+	small       smallWindow
+
 	queued   bool // in family.ready
 	inRound  bool // its next turn is that of a round
 	writes   int  // of jobs, in flight
@@ -55,6 +59,14 @@ type stop struct {
 	since  clock.Instant // it has made no job
 	logged bool
 }
+
+// awaitsRoom reports whether finished jobs can end the stop.
+func (s stop) awaitsRoom() bool {
+	return s.state == wire.StreamConsumerStateWindowFull || s.state == wire.StreamConsumerStateQueueFull
+}
+
+// isUnsaved reports whether the consumer has moved since its last write.
+func (c *consumer) isUnsaved() bool { return c.progress != c.saved || len(c.passed.unsaved) > 0 }
 
 // family has the consumers of one family. It belongs to the lock of its mailbox, except for woken.
 type family struct {
@@ -118,6 +130,7 @@ func (f *family) uninstall(c *consumer) {
 // that the new one continues where CONSUMER_INFO says.
 func (f *family) redefine(c *consumer, def *definition) {
 	c.progress.Next, _ = c.feed.Unread(c.progress.Next)
+	c.passed.keepOnly(func(p *passedStream) bool { return def.selector.Matches(p.route) })
 	f.uninstall(c)
 	f.install(c, def)
 }
@@ -144,7 +157,8 @@ func (f *family) enqueue(c *consumer) {
 }
 
 func (f *family) saveProgress(batch *store.Batch, c *consumer) {
-	batch.Set(positionKey(f.Number, c.queue.Path()), encodeProgress(c.progress))
+	batch.Set(positionKey(f.Number, c.queue.Path()), encodeProgress(c.progress, len(c.passed.byPath)))
+	c.passed.save(batch, f.Number, c.queue.Path())
 	c.saved = c.progress
 }
 
@@ -189,8 +203,8 @@ func (f *family) Serve(now clock.Instant) {
 func (f *family) continueRound(now clock.Instant) {
 	next, more := domain.TableSlice(f.consumers, f.roundFrom, func(c *consumer) {
 		f.logRemoved(c)
-		behind := c.queued || c.deferred || c.stop.reason != "" || c.nearness.used() > 0
-		if behind || c.progress != c.saved || c.feed.SkipsRoutes() {
+		behind := c.queued || c.deferred || c.stop.reason != "" || c.nearness.used() > 0 || len(c.passed.byPath) > 0
+		if behind || c.isUnsaved() || c.feed.SkipsRoutes() {
 			c.inRound = true
 			f.enqueue(c)
 		}

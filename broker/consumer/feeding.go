@@ -6,34 +6,76 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// turn is one page of a consumer on its way into the queue.
+// turn is one page at a consumer's position, and one of each passed stream that is due, on their
+// way into the queue.
 type turn struct {
 	*definition
-	feed    *stream.Feed
-	epoch   uint64
-	from    uint64
-	inRound bool
+	feed        *stream.Feed
+	epoch       uint64
+	from        uint64
+	passed      map[string]*passedStream
+	passedFirst bool // they get the window's room before the position does
+	inRound     bool
 
 	nearness     nearness
 	surveyBudget int
 
-	jobs     []queue.Job
-	before   []stream.Progress // of each job
-	bytes    int64             // of the jobs
+	occupancy queue.Occupancy // before the read
+	noRoom    string          // why the store takes no job
+	quotaFull string          // why it takes only those of the small window
+
+	page
+	catchUps []catchUp
+	maker    jobMaker
+	jobs     []queue.Job // of all pages
+	bytes    int64       // of the jobs
 	holds    domain.Holds
-	progress stream.Progress // if all jobs are stored
+}
+
+// page is the result of one read.
+type page struct {
+	offers   []offer
+	progress stream.Progress // if no offer has to wait
 	more     bool            // synced offsets follow
 	stop     stop            // why the next record has no job
+}
+
+// offer is a record that matches the consumer.
+type offer struct {
+	route  pattern.Route
+	offset uint64 // in its stream
+	before stream.Progress
+	job    int // in turn.jobs, or noJob for a record of a passed stream
+	passes bool
+}
+
+const noJob = -1
+
+func (p *page) add(rec *stream.Record, job int) {
+	p.offers = append(p.offers, offer{route: rec.Route, offset: rec.Offset, before: rec.Before, job: job})
+}
+
+// noteCorruption takes the error of the page's read.
+func (p *page) noteCorruption(err error) {
+	if err != nil {
+		p.more, p.stop = true, stop{state: wire.StreamConsumerStateCorrupt, reason: domain.TextCorrupt("the next record")}
+	}
+}
+
+// isLarge reports whether a turn has the jobs of a whole write.
+func (t *turn) isLarge() bool {
+	return len(t.jobs) >= bounds.StorageSliceMax || t.bytes >= bounds.StreamConsumerJobsBytesMax
 }
 
 // beginTurn reads a page once the lock is released, and then writes it.
 func (f *family) beginTurn(c *consumer) {
 	t := &turn{
 		definition: c.definition, feed: c.feed, epoch: c.epoch, from: c.progress.Next, inRound: c.inRound,
-		nearness: c.nearness, surveyBudget: f.surveyShare(),
+		passed: c.passed.byPath, passedFirst: c.passedFirst, nearness: c.nearness, surveyBudget: f.surveyShare(),
 	}
 	c.inRound, f.reading = false, true
 	f.Then(func() {
@@ -63,94 +105,135 @@ func (f *family) windowFull(def *definition, u queue.Unfinished) string {
 	return ""
 }
 
-// read makes the jobs of one page, without the lock. Even without room it passes filtered and
-// removed offsets, so a consumer only ever stops at a record that needs a job.
+// read makes the jobs of a turn, without the lock.
 func (f *family) read(t *turn) {
-	unfinished := f.domain.queues.Unfinished(f.Number, t.queue)
-	noRoom := f.Store.Refusal(store.Adding)
-	var maker jobMaker
-	var err error
-	t.progress, t.more, err = t.feed.Read(t.from, func(rec *stream.Record) bool {
-		full := f.windowFull(t.definition, queue.Unfinished{
-			Jobs: unfinished.Jobs + int64(len(t.jobs)), Bytes: unfinished.Bytes + t.bytes,
-		})
-		switch {
-		case full != "":
-			t.stop = stop{state: wire.StreamConsumerStateWindowFull, reason: full}
-		case noRoom != "":
-			t.stop = stop{state: wire.StreamConsumerStateQueueFull, reason: noRoom}
-		case len(t.jobs) < bounds.StorageSliceMax && t.bytes < bounds.StreamConsumerJobsBytesMax:
-			return f.addJob(t, &maker, rec)
-		}
-		return false
+	f.domain.queues.Stage(f.Number, func(staging *queue.Staging) {
+		t.occupancy, t.catchUps = staging.Occupancy(t.queue), dueStreams(t, staging)
 	})
-	if err != nil {
-		t.stop = stop{state: wire.StreamConsumerStateCorrupt, reason: domain.TextCorrupt("the next record")}
+	t.noRoom = f.Store.Refusal(store.Adding)
+	if t.noRoom != "" && f.domain.Store.Refusal(store.Adding) == "" && f.Store.Refusal(store.Removing) == "" {
+		t.noRoom, t.quotaFull = "", t.noRoom // the disk has room, and only the family has none
+	}
+	if t.passedFirst {
+		f.readPassed(t)
+		f.readPosition(t)
+	} else {
+		f.readPosition(t)
+		f.readPassed(t)
 	}
 }
 
-// addJob adds the job of a record to a turn, and holds its files. False: the consumer stops there.
-func (f *family) addJob(t *turn, maker *jobMaker, rec *stream.Record) bool {
-	job, err := maker.job(t.definition, rec)
+// readPosition reads the page at the position. Even without room it passes filtered and removed
+// offsets and the records of passed streams, so a consumer only ever stops at a record that needs a job.
+func (f *family) readPosition(t *turn) {
+	var err error
+	t.progress, t.more, err = t.feed.Read(t.from, func(rec *stream.Record) bool {
+		if t.passed[rec.Route.Path()] == nil {
+			return f.offerJob(t, &t.page, rec)
+		}
+		t.add(rec, noJob)
+		return true
+	})
+	t.noteCorruption(err)
+}
+
+// offerJob adds the job of a record to a page if there is room. False: the page ends there.
+func (f *family) offerJob(t *turn, p *page, rec *stream.Record) bool {
+	full := f.windowFull(t.definition, queue.Unfinished{
+		Jobs: t.occupancy.Jobs + int64(len(t.jobs)), Bytes: t.occupancy.Bytes + t.bytes,
+	})
+	switch {
+	case full != "":
+		p.stop = stop{state: wire.StreamConsumerStateWindowFull, reason: full}
+	case t.noRoom != "":
+		p.stop = stop{state: wire.StreamConsumerStateQueueFull, reason: t.noRoom}
+	case t.quotaFull != "" && int64(len(t.jobs)) > f.Limits.StreamConsumerSmallWindowMax: // more cannot fit
+	case !t.isLarge():
+		return f.addJob(t, p, rec)
+	}
+	return false
+}
+
+// addJob makes the job of a record, and holds its files. False: the page stops there.
+func (f *family) addJob(t *turn, p *page, rec *stream.Record) bool {
+	job, err := t.maker.job(t.definition, rec)
 	if err != nil {
-		t.stop = stop{state: wire.StreamConsumerStateCorrupt, reason: "the next record is invalid: " + err.Error()}
+		p.stop = stop{state: wire.StreamConsumerStateCorrupt, reason: "the next record is invalid: " + err.Error()}
 		return false
 	}
 	hold, code, text := domain.HoldItems(f.Store, rec.Files)
 	switch code {
 	case 0:
 		t.holds.Add(hold)
-		t.jobs, t.before, t.bytes = append(t.jobs, job), append(t.before, rec.Before), t.bytes+job.Bytes()
+		p.add(rec, len(t.jobs))
+		t.jobs, t.bytes = append(t.jobs, job), t.bytes+job.Bytes()
 	case wire.CodeAttachmentFull:
-		t.stop = stop{state: wire.StreamConsumerStateQueueFull, reason: text}
+		p.stop = stop{state: wire.StreamConsumerStateQueueFull, reason: text}
 	default:
-		t.stop = stop{state: wire.StreamConsumerStateCorrupt, reason: domain.TextCorrupt("a file of the next record")}
+		p.stop = stop{state: wire.StreamConsumerStateCorrupt, reason: domain.TextCorrupt("a file of the next record")}
 	}
 	return code == 0
 }
 
-// write submits the jobs of a turn and the position after them as one batch (S-92).
+// write submits the jobs of a turn, the position and the passed streams after them as one batch (S-92).
 func (f *family) write(c *consumer, t *turn) {
-	added := 0
-	if len(t.jobs) == 0 && t.stop.reason == "" {
+	added, again := 0, t.more
+	if len(t.offers) == 0 && t.stop.reason == "" && len(t.passed) == 0 {
 		f.advance(c, t.progress)
 	} else {
-		f.domain.queues.Stage(f.Number, func(staging *queue.Staging) { added = f.stage(c, t, staging) })
+		f.domain.queues.Stage(f.Number, func(staging *queue.Staging) { added, again = f.stage(c, t, staging) })
 	}
-	if t.inRound && c.progress != c.saved && f.Store.Refusal(store.Removing) == "" {
+	if t.inRound && c.isUnsaved() && f.Store.Refusal(store.Removing) == "" {
 		var batch store.Batch
 		f.saveProgress(&batch, c)
 		f.Store.Submit(store.Change{Batch: batch, Within: store.Buffered})
 	}
 	c.nearness = t.nearness
 	f.noteStop(c, t.stop, added > 0)
-	if t.more && t.stop.reason == "" {
+	if again {
 		f.enqueue(c)
 	}
 }
 
-// stage is the part of write that needs the queue lock. It returns the number of stored jobs.
-func (f *family) stage(c *consumer, t *turn, staging *queue.Staging) int {
-	batch := make(store.Batch, 0, 2*len(t.jobs)+1)
-	added, err := staging.AddFirst(&batch, t.queue, t.jobs)
-	if err != nil {
-		t.progress, t.stop = t.before[added], stop{state: wire.StreamConsumerStateQueueFull, reason: err.Error()}
+// stage is the part of write that needs the queue lock. It returns the number of stored jobs, and
+// whether another turn can continue at once.
+func (f *family) stage(c *consumer, t *turn, staging *queue.Staging) (added int, again bool) {
+	a := admission{
+		family: f, consumer: c, turn: t, staging: staging, full: t.quotaFull, batch: make(store.Batch, 0, 2*len(t.jobs)+1),
 	}
+	var noRoom stop // for a passed stream
+	for i := range t.catchUps {
+		moved, why := a.catchUp(&t.catchUps[i])
+		again, noRoom = again || moved, graver(noRoom, why)
+	}
+	a.admit(&t.page, true)
 	f.advance(c, t.progress)
-	if added > 0 {
-		f.submitJobs(c, batch, staging, added, t.bytes)
+	c.forgetCaughtUp(t)
+	if a.added > 0 {
+		c.passedFirst, c.small.open = !t.passedFirst, a.full != ""
+		f.submitJobs(c, a.batch, staging, a.added, t.bytes)
 	}
-	switch t.stop.state {
-	case wire.StreamConsumerStateWindowFull:
-		if f.windowFull(t.definition, staging.Unfinished(t.queue)) == "" { // jobs have finished during the read
-			t.stop = stop{}
-			break
-		}
-		fallthrough
-	case wire.StreamConsumerStateQueueFull:
-		staging.AwaitRoom(t.queue, refillStep(staging.Unfinished(t.queue)), c.wake)
+	t.stop = graver(t.stop, noRoom)
+	again = again || a.passedSome || t.more && t.stop.reason == ""
+	unfinished := staging.Unfinished(t.queue)
+	if t.stop.state == wire.StreamConsumerStateWindowFull && f.windowFull(t.definition, unfinished) == "" {
+		t.stop, again = stop{}, true // jobs have finished during the read, or records were passed
 	}
-	return added
+	if len(t.passed) > 0 && len(t.catchUps) == 0 && len(dueStreams(t, staging)) > 0 && !t.inRound {
+		again = true // a stream has become due during the read
+	}
+	if t.stop.awaitsRoom() || len(c.passed.byPath) > 0 {
+		staging.AwaitRoom(t.queue, c.catchUpStep(refillStep(unfinished)), c.wake)
+	}
+	return a.added, again
+}
+
+// graver returns the stop that is harder to end: corruption, then a full queue, then the window.
+func graver(a, b stop) stop {
+	if b.state > a.state {
+		return b
+	}
+	return a
 }
 
 // refillStep returns for how many finished jobs a stopped consumer waits, so that it writes batches.
@@ -166,7 +249,7 @@ func (f *family) submitJobs(c *consumer, batch store.Batch, staging *queue.Stagi
 		f.Do(func() {
 			c.writes--
 			f.writingBytes -= bytes
-			if c.deferred {
+			if c.deferred || c.small.open { // published jobs that are blocked leave the small window
 				f.enqueue(c)
 			}
 		})
@@ -175,10 +258,16 @@ func (f *family) submitJobs(c *consumer, batch store.Batch, staging *queue.Stagi
 
 // advance moves a consumer by the progress of one read.
 func (f *family) advance(c *consumer, read stream.Progress) {
-	c.progress = stream.Progress{Next: read.Next, Removed: c.progress.Removed + read.Removed}
-	if read.Removed > 0 {
-		f.domain.metrics.ConsumerRemovedTotal.Add(float64(read.Removed))
-		c.unlogged += read.Removed
+	c.progress.Next = read.Next
+	f.countRemoved(c, read.Removed)
+}
+
+// countRemoved notes offsets that were removed before they became jobs.
+func (f *family) countRemoved(c *consumer, offsets uint64) {
+	if offsets > 0 {
+		c.progress.Removed += offsets
+		f.domain.metrics.ConsumerRemovedTotal.Add(float64(offsets))
+		c.unlogged += offsets
 		f.logRemoved(c)
 	}
 }
@@ -187,15 +276,22 @@ func (f *family) advance(c *consumer, read stream.Progress) {
 // the window, which every backlog fills.
 func (f *family) noteStop(c *consumer, s stop, madeJobs bool) {
 	flows := madeJobs || c.stop.reason == ""
-	s.since, s.logged = c.stop.since, c.stop.logged && s.state == c.stop.state && !madeJobs
+	s.since, s.logged = c.stop.since, c.stop.logged && s.state == c.stop.state
+	if s.state != wire.StreamConsumerStateCorrupt { // passed streams may still make jobs then
+		s.logged = s.logged && !madeJobs
+	}
 	if flows {
 		s.since = f.Clock.Now()
 	}
 	lasts := s.state == wire.StreamConsumerStateQueueFull && f.Clock.Now().Sub(s.since) >= roundEvery
 	if !s.logged && (lasts || s.state == wire.StreamConsumerStateCorrupt) {
 		s.logged = true
-		f.Log.Warn("a stream consumer has stopped",
-			"family", f.Number, "queue", c.Queue, "position", c.progress.Next, "reason", s.reason)
+		f.logStop(c, s.reason)
 	}
 	c.stop = s
+}
+
+func (f *family) logStop(c *consumer, reason string) {
+	f.Log.Warn("a stream consumer has stopped",
+		"family", f.Number, "queue", c.Queue, "position", c.progress.Next, "reason", reason)
 }

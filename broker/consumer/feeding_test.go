@@ -71,9 +71,9 @@ func TestWindowCountsBytes(t *testing.T) {
 	w.is(reading, "position=3 unread=0 unfinished=1 removed=0")
 }
 
-// S-94
+// S-94, without a small window.
 func TestFullQueueStopsAConsumer(t *testing.T) {
-	w := inMemory(t, func(l *bounds.Limits) { l.QueueDepthMax = 3 })
+	w := inMemory(t, func(l *bounds.Limits) { l.QueueDepthMax, l.StreamConsumerSmallWindowMax = 3, 0 })
 	w.feed(every, 0)
 	w.append(area+"x", "a b c d e")
 	w.is(queueFull, "position=3 unread=2 unfinished=3 removed=0")
@@ -215,7 +215,8 @@ func TestChangeDuringAReadDiscardsThePage(t *testing.T) {
 
 // A backlog neither waits for each fsync, nor keeps other consumers or families waiting.
 func TestConsumersTakeTurns(t *testing.T) {
-	w := start(t, storetest.Options{Memory: true, Families: 2})
+	noPassing := func(l *bounds.Limits) { l.StreamConsumerPassedStreamsMax = 0 }
+	w := start(t, storetest.Options{Memory: true, Families: 2, Limits: noPassing})
 	neighbour := w.session()
 	neighbour.FamilyNumber = 2
 	for range 6 {

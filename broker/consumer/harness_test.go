@@ -80,7 +80,7 @@ func retaining(t testing.TB, selector, keeps string) stream.Rules {
 
 func (w world) session() *storetest.Session {
 	s := w.Session()
-	s.Wanted = wire.CapTransfer | wire.CapJobControl | wire.CapStreamControl
+	s.Wanted = wire.CapTransfer | wire.CapJobControl | wire.CapStreamControl | wire.CapConsumerWatch
 	return s
 }
 

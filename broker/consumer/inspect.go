@@ -27,19 +27,20 @@ var (
 )
 
 func (f *family) describe(c *consumer) adminapi.StreamConsumer {
-	info := f.info(c)
+	info, stop := f.info(c), c.shownStop()
 	item := adminapi.StreamConsumer{
 		Queue: c.Queue, Selector: c.Selector, Order: orderNames[c.Order], Types: c.Types, ExceptTypes: c.ExceptTypes,
-		TypePrefix: c.TypePrefix, Window: c.Window, State: stateNames[info.State], Reason: c.stop.reason,
+		TypePrefix: c.TypePrefix, Window: c.Window, State: stateNames[info.State], Reason: stop.reason,
 		Position: info.Position, Unread: info.Unread, Unfinished: info.Unfinished, Lag: info.Lag, Removed: info.Removed,
 		RetentionPercent: uint32(math.Round(100 * c.nearness.used())),
+		PassedStreams:    info.PassedStreams, PassedOffsets: info.PassedOffsets, FurthestPassed: info.FurthestPassed,
 	}
 	switch {
 	case info.State == wire.StreamConsumerStateReading:
 	case info.State == wire.StreamConsumerStateWindowFull && f.domain.queues.IsPaused(f.Number, c.queue):
 		item.Reason = "its queue is paused"
 	default:
-		item.StoppedSeconds = f.Clock.Now().Sub(c.stop.since).Round(time.Millisecond).Seconds()
+		item.StoppedSeconds = f.Clock.Now().Sub(stop.since).Round(time.Millisecond).Seconds()
 	}
 	return item
 }

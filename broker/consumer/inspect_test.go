@@ -62,7 +62,7 @@ func TestWarningPrecedesRetentionByAge(t *testing.T) {
 // Many small records that are read must not hide a few large ones that are not.
 func TestWarningPrecedesRetentionBySize(t *testing.T) {
 	for _, selector := range []string{"stream://**", area + "x"} {
-		w := inMemory(t, nil)
+		w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerPassedStreamsMax = 0 }) // so all small ones are read
 		w.must(wire.TypeStreamSetRetention,
 			&wire.StreamSetRetentionRequest{Route: area + "x", MaxBytes: 10_000, HasMaxBytes: true}, nil)
 		w.feed(selector, 100)

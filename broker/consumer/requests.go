@@ -221,14 +221,16 @@ func (h requests) SeekConsumer(
 			if req.HasPosition {
 				position = min(req.Position, position)
 			}
-			f.Do(func() { f.seek(s, call, def, position) })
+			f.Do(func() { f.seek(s, call, def, position, req.HasSince || req.HasPosition) })
 		}
 		f.Then(func() { h.d.streams.Position(s, call, def.selector, req.Since, !atEnd && !req.HasPosition, found) })
 	})
 }
 
 // seek moves a consumer, unless its definition was replaced while the position was looked up.
-func (f *family) seek(s peer.Session, call peer.Call, def *definition, position uint64) {
+// Passed records stand for jobs, which a seek leaves alone, except that the first record repeats
+// them all and the end skips them all.
+func (f *family) seek(s peer.Session, call peer.Call, def *definition, position uint64, keepsPassed bool) {
 	c := f.find(def.queue)
 	if c == nil || c.definition != def {
 		f.ReplyError(s, call, wire.CodeStreamBusy, "the consumer was changed during the request")
@@ -236,6 +238,11 @@ func (f *family) seek(s peer.Session, call peer.Call, def *definition, position 
 	}
 	f.Log.Info("a stream consumer was moved", "family", f.Number, "queue", c.Queue, "from", c.progress.Next, "to", position)
 	c.progress.Next = position
+	if keepsPassed {
+		c.passed.skipCorrupt()
+	} else {
+		c.passed.clear()
+	}
 	f.restart(c)
 	var batch store.Batch
 	f.saveProgress(&batch, c)
@@ -262,6 +269,8 @@ func (h requests) DeleteConsumer(
 		var batch store.Batch
 		batch.Delete(definitionKey(f.Number, r.Path()))
 		batch.Delete(positionKey(f.Number, r.Path()))
+		c.passed.clear()
+		c.passed.save(&batch, f.Number, r.Path())
 		f.changeThen(s, call, batch, reply, func() { f.endWatchesOf(c) })
 	})
 }
@@ -279,6 +288,9 @@ func (h requests) ConsumerInfo(
 			f.replyErrorAfterChanges(s, call, wire.CodeStreamConsumerNotFound, textNotFound)
 		} else {
 			info := f.info(c)
+			if len(c.passed.byPath) > 0 && s.Wants(wire.CapConsumerWatch) {
+				info.HasPassedStreams, info.HasPassedOffsets, info.HasFurthestPassed = true, true, true
+			}
 			f.reply(s, call, domain.Encode(&info))
 		}
 	})
@@ -287,11 +299,18 @@ func (h requests) ConsumerInfo(
 func (f *family) info(c *consumer) wire.StreamConsumerInfoReply {
 	position, unread := c.feed.Unread(c.progress.Next)
 	unfinished := uint64(f.domain.queues.Unfinished(f.Number, c.queue).Jobs)
-	return wire.StreamConsumerInfoReply{
+	passed := c.passed.summary()
+	unread += passed.unread
+	info := wire.StreamConsumerInfoReply{
 		Selector: c.Selector, Order: c.Order, Types: c.Types, ExceptTypes: c.ExceptTypes, TypePrefix: c.TypePrefix,
-		Window: c.Window, State: c.stop.state, Position: position, Unread: unread, Unfinished: unfinished,
+		Window: c.Window, State: c.shownStop().state, Position: position, Unread: unread, Unfinished: unfinished,
 		Lag: unread + unfinished, Removed: c.progress.Removed,
+		PassedStreams: uint32(len(c.passed.byPath)), PassedOffsets: passed.unread,
 	}
+	if passed.furthest != nil {
+		info.FurthestPassed = passed.furthest.route.Text()
+	}
+	return info
 }
 
 // change submits the rows of a request, and replies once they are durable.

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"math"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -32,9 +33,17 @@ func (f *family) surveyShare() int { return max(surveyBudget/f.consumers.Len(), 
 func (f *family) survey(t *turn) {
 	n, now := &t.nearness, f.Clock.Now()
 	switch {
-	case !t.more && len(t.jobs) == 0:
+	case !t.more && len(t.offers) == 0 && len(t.passed) == 0:
 		*n = nearness{}
-	case t.inRound && n.surveyAt <= now && t.feed.Survey(&n.survey, t.from, t.surveyBudget):
+	case t.inRound && n.surveyAt <= now && t.feed.Survey(&n.survey, t.from, t.passedFrom, t.surveyBudget):
 		*n = nearness{last: n.survey.Used, surveyAt: now.Add(surveyPause)}
 	}
+}
+
+// passedFrom returns the offset at which a passed stream continues, or math.MaxUint64 for another.
+func (t *turn) passedFrom(path string) uint64 {
+	if p := t.passed[path]; p != nil {
+		return p.next
+	}
+	return math.MaxUint64
 }

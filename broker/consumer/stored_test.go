@@ -4,27 +4,32 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// S-92: power fails at random operations of the disk, while records are appended and jobs finish.
-// A job is finished by rejecting it, so the queue keeps every job that was ever made.
+// S-92, S-98: power fails at random operations of the disk, while records are appended and jobs finish.
+// A job is finished by rejecting it, so the queue keeps every job that was ever made. Streams
+// outgrow their shares, so the consumer passes them and catches up, within a limit in some runs.
 func TestEachRecordMakesOneJobAcrossPowerCuts(t *testing.T) {
 	seeds := uint64(6)
 	if *full {
 		seeds = 300
 	}
+	passed := uint32(0)
 	for seed := range seeds {
-		w, random := start(t, storetest.Options{Seed: seed}), rand.New(rand.NewPCG(seed, 1))
+		limits := func(l *bounds.Limits) { l.StreamConsumerPassedStreamsMax = []int64{9, 1}[seed/3%2] }
+		w, random := start(t, storetest.Options{Seed: seed, Limits: limits}), rand.New(rand.NewPCG(seed, 1))
 		selector := []string{every, "stream://**", "stream://*/a/*"}[seed%3]
 		equal(t, w.create(creation{
-			Queue: jobs, Selector: selector, Window: 5, HasWindow: true, ExceptTypes: []string{"skip"}, HasExceptTypes: true,
+			Queue: jobs, Selector: selector, Window: 10, HasWindow: true, ExceptTypes: []string{"skip"}, HasExceptTypes: true,
 		}), 0)
 		for range 12 {
 			w.CutAfter(1 + random.IntN(25))
@@ -32,9 +37,11 @@ func TestEachRecordMakesOneJobAcrossPowerCuts(t *testing.T) {
 				churn(w, s, random)
 			}
 			w.PowerCut(time.Second)
+			passed += w.info().PassedStreams
 		}
-		w.must(wire.TypeStreamUpdateConsumer,
-			&update{Queue: jobs, Selector: selector, ExceptTypes: []string{"skip"}, HasExceptTypes: true}, nil)
+		for w.info().Lag > 0 {
+			equal(t, w.work(100, wire.QueueOutcomeReject) != "", true)
+		}
 		var made, stored []string
 		for _, job := range w.peek(jobs) {
 			made = append(made, header(job.Headers, "fitz-stream")+"@"+header(job.Headers, "fitz-offset")+"="+string(job.Body))
@@ -47,12 +54,22 @@ func TestEachRecordMakesOneJobAcrossPowerCuts(t *testing.T) {
 				stored = append(stored, fmt.Sprintf("%s@%d=%s", r.ConcreteRoute, r.ResourceOffset, r.Body))
 			}
 		}
+		slices.SortStableFunc(made, byStream)
+		slices.SortStableFunc(stored, byStream)
 		if len(stored) == 0 || strings.Join(made, " ") != strings.Join(stored, " ") {
 			t.Fatalf("seed %d:\njobs    %q\nrecords %q", seed, made, stored)
 		}
 		w.Check()
 		w.Close()
 	}
+	if passed == 0 {
+		t.Fatal("no power cut has met a passed stream")
+	}
+}
+
+// byStream orders "route@offset=body" by its route alone.
+func byStream(a, b string) int {
+	return strings.Compare(a[:strings.Index(a, "@")], b[:strings.Index(b, "@")])
 }
 
 // churn does one random thing, whose reply a power cut may take.
@@ -66,7 +83,7 @@ func churn(w world, s *storetest.Session, random *rand.Rand) {
 			s.Call(wire.TypeQueueSettle, settling(wire.QueueOutcomeReject, taken.Deliveries), nil)
 		}
 	default:
-		words := []string{"skip", "%d", "%[1]d skip %[1]dx"}[random.IntN(3)]
+		words := []string{"skip", "%d", "%[1]d skip %[1]dx", "%[1]d %[1]da %[1]db skip %[1]dc %[1]dd"}[random.IntN(4)]
 		if words != "skip" {
 			words = fmt.Sprintf(words, random.Uint32())
 		}

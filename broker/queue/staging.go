@@ -68,7 +68,7 @@ func (s *Staging) AwaitRoom(r pattern.Route, step int64, wake func()) {
 func (s *Staging) add(batch *store.Batch, r pattern.Route, jobs []Job) (stored bool, err error) {
 	f := s.mailbox.Family
 	if f.Paused() {
-		return false, errors.New("storage_fanout_jobs_max is reached")
+		return false, errFanout
 	}
 	if rejection := checkSend(f, r, jobs, dedup.Verdict{}); rejection != nil {
 		return false, errors.New(rejection.Text)

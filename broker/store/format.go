@@ -38,7 +38,7 @@ func Formats() History {
 		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
 		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
 		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
-		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages and QueueRecords
+		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages and QueueRecords, and has passed streams in StreamConsumers
 	}
 }
 
@@ -69,6 +69,10 @@ const FirstFormatWithHeldUpdates = 10
 // FirstFormatWithJobEndings is the first format with the fields of jobs and records that the
 // capability job_endings brings.
 const FirstFormatWithJobEndings = 10
+
+// FirstFormatWithPassedStreams is the first format in which a stream consumer has offsets for single
+// streams.
+const FirstFormatWithPassedStreams = 10
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

@@ -95,7 +95,7 @@ func (t Table) Join(k Key) []byte { return t.Key(k.Family, k.Name, []byte(k.Suff
 func Overwritable(key []byte) bool {
 	t := Table(key[0])
 	return t == KVPairs || t == KVRows || t == Schedules || t == StreamRetention ||
-		t == StreamConsumers && Split(key).Suffix == ""
+		t == StreamConsumers && Split(key).Suffix != "p" // only an earlier position merely repeats jobs
 }
 
 // Describe names a key for an operator.

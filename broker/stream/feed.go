@@ -61,6 +61,9 @@ func Accepts(only wire.StreamConditions, discriminator string) bool {
 // SkipsRoutes reports whether the scope can grow without waking the feed.
 func (x *Feed) SkipsRoutes() bool { return x.filed.Selector.Masks()[0].Literals() > int(x.axis) }
 
+// HasManyStreams reports whether the selector can match more than one stream.
+func (x *Feed) HasManyStreams() bool { return x.axis != inResource }
+
 // Close ends the wake-ups.
 func (x *Feed) Close() {
 	x.family.Do(func() {
@@ -133,6 +136,7 @@ func (x *Feed) Unread(position uint64) (next, unread uint64) {
 type Record struct {
 	Route                         pattern.Route
 	Offset                        uint64 // in its stream
+	Position                      uint64 // its offset in the feed's scope
 	CreatedMs                     uint64
 	Discriminator, Metadata, Body []byte
 	Headers                       []wire.StreamHeader
@@ -151,12 +155,12 @@ type Progress struct {
 var errLookupLate = errors.New(textLookupLate)
 
 // withPast calls use under the lock, as lookUp does for a request. The caller holds no lock.
-func (x *Feed) withPast(use func(past)) (err error) {
+func (x *Feed) withPast(a axis, name string, use func(past)) (err error) {
 	f := x.family
 	var known past
 	var read bool
 	f.Do(func() {
-		if known, read = f.beginLookup(x.axis, x.name); !read {
+		if known, read = f.beginLookup(a, name); !read {
 			use(known)
 		}
 	})
@@ -178,7 +182,7 @@ func (x *Feed) withPast(use func(past)) (err error) {
 
 // End returns the offset after the last accepted record of the scope. The caller holds no lock.
 func (x *Feed) End() (end uint64, err error) {
-	err = x.withPast(func(known past) {
+	err = x.withPast(x.axis, x.name, func(known past) {
 		p := page{axis: x.axis}
 		x.end = p.locate(x.family, known)
 		end = p.end
@@ -193,12 +197,28 @@ func (x *Feed) Read(position uint64, take func(*Record) bool) (_ Progress, more 
 	p := &page{
 		mask: x.filed.Selector.Masks()[0], axis: x.axis, limit: math.MaxUint64, filter: x.filter, fetch: &fetch{},
 	}
-	err = x.withPast(func(known past) {
+	err = x.withPast(x.axis, x.name, func(known past) {
 		readable := p.locate(x.family, known)
 		p.end, p.frontier = readable, readable
 		p.from = x.passQuiet(position, readable)
 		x.arm(readable)
 	})
+	return x.offer(p, position, err, take)
+}
+
+// ReadStream is Read for the offsets from <= offset < to of one stream, and counts in those. It arms
+// nothing.
+func (x *Feed) ReadStream(r pattern.Route, from, to uint64, take func(*Record) bool) (_ Progress, more bool, err error) {
+	p := &page{axis: inResource, from: from, limit: math.MaxUint64, filter: x.filter, fetch: &fetch{}}
+	err = x.withPast(inResource, r.Path(), func(known past) {
+		end := min(p.locate(x.family, known), to)
+		p.end, p.frontier = end, end
+	})
+	return x.offer(p, from, err, take)
+}
+
+// offer reads a page for take, unless its lookup has failed.
+func (x *Feed) offer(p *page, position uint64, err error, take func(*Record) bool) (Progress, bool, error) {
 	switch {
 	case errors.Is(err, errLookupLate):
 		return Progress{Next: position}, true, nil
@@ -208,7 +228,7 @@ func (x *Feed) Read(position uint64, take func(*Record) bool) (_ Progress, more 
 	var found Record
 	p.take = func(at offsets, rec record) bool {
 		found = Record{
-			Route: p.route, Offset: at[inResource], CreatedMs: rec.createdMs(), Files: rec.files(),
+			Route: p.route, Offset: at[inResource], Position: at[x.axis], CreatedMs: rec.createdMs(), Files: rec.files(),
 			Headers: rec.appendHeaders(found.Headers[:0]), Before: Progress{at[p.axis], p.removed},
 		}
 		found.Discriminator, found.Metadata, found.Body = rec.parts()

@@ -23,16 +23,18 @@ type unreadStream struct {
 	route             pattern.Route
 	rule              Rule
 	first, end, bytes uint64 // of its synced records
+	passedFrom        uint64 // its records are unread from this offset on, even before the position
 }
 
 // sizeSamples is how many unread records are read to estimate their size.
 const sizeSamples = 8
 
 // Survey continues a survey for a position, and reports whether it is complete. budget limits the
-// streams that it visits, and roughly the records that it reads. The caller holds no lock.
-func (x *Feed) Survey(s *Survey, position uint64, budget int) (complete bool) {
+// streams that it visits, and roughly the records that it reads. passedFrom returns, for a path, the
+// offset from which the position has left records unread, or math.MaxUint64. The caller holds no lock.
+func (x *Feed) Survey(s *Survey, position uint64, passedFrom func(string) uint64, budget int) (complete bool) {
 	var found []unreadStream
-	x.family.Do(func() { found, s.from = x.unreadStreams(s.from, position, budget) })
+	x.family.Do(func() { found, s.from = x.unreadStreams(s.from, position, passedFrom, budget) })
 	probe := prober{Feed: x, position: position}
 	for _, u := range found {
 		if probe.reads >= budget {
@@ -45,7 +47,9 @@ func (x *Feed) Survey(s *Survey, position uint64, budget int) (complete bool) {
 }
 
 // unreadStreams visits the streams of the scope from a path on. next is empty after the last one.
-func (x *Feed) unreadStreams(from string, position uint64, most int) (found []unreadStream, next string) {
+func (x *Feed) unreadStreams(
+	from string, position uint64, passedFrom func(string) uint64, most int,
+) (found []unreadStream, next string) {
 	f, prefix := x.family, x.name
 	if len(f.domain.rules) == 0 && f.settings.empty() {
 		return nil, ""
@@ -62,11 +66,13 @@ func (x *Feed) unreadStreams(from string, position uint64, most int) (found []un
 			return false
 		}
 		most--
-		if r.next[x.axis] <= position || r.start() >= r.readable || !x.filed.Selector.Matches(r.route) {
+		passed := passedFrom(path)
+		if r.next[x.axis] <= position && r.readable <= passed || r.start() >= r.readable || !x.filed.Selector.Matches(r.route) {
 			return true
 		}
 		if rule := f.rule(r.route); rule.Age > 0 || rule.Bytes > 0 {
-			found = append(found, unreadStream{r.route, rule, r.start(), r.readable, r.bytes - r.unflushed - r.deletedBytes})
+			bytes := r.bytes - r.unflushed - r.deletedBytes
+			found = append(found, unreadStream{r.route, rule, r.start(), r.readable, bytes, passed})
 		}
 		return true
 	})
@@ -85,7 +91,7 @@ type prober struct {
 func (p *prober) unread(u unreadStream, offset uint64) record {
 	p.reads++
 	key := store.StreamRecords.At(p.family.Number, u.route.Path(), offset)
-	if rec, found, _ := p.family.record(key); found && rec.offsets(key)[p.axis] >= p.position {
+	if rec, found, _ := p.family.record(key); found && (offset >= u.passedFrom || rec.offsets(key)[p.axis] >= p.position) {
 		return rec
 	}
 	return nil

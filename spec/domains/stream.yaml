@@ -44,7 +44,7 @@ enums:
     values:
       reading: {value: 0, doc: It makes a job of each new record.}
       window_full: {value: 1, doc: Its queue has as many unfinished jobs or bytes as its window allows.}
-      queue_full: {value: 2, doc: "Its queue, its family's quota or the disk is full."}
+      queue_full: {value: 2, doc: "The disk is full, or its queue or its family's quota is and leaves it only a small window."}
       corrupt: {value: 3, doc: The next record cannot be read. Seek past it.}
   skip_reason:
     type: u8
@@ -613,10 +613,13 @@ operations:
       - {name: window, type: u32, doc: The most unfinished jobs.}
       - {name: state, type: consumer_state, doc: "Whether it reads, or why it has stopped."}
       - {name: position, type: u64, doc: The first offset of the selector's scope that it has not examined.}
-      - {name: unread, type: u64, doc: "Offsets that it has not examined. This is an upper bound of its records, because some may not match."}
+      - {name: unread, type: u64, doc: "Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not match."}
       - {name: unfinished, type: u64, doc: Unfinished jobs of its queue.}
       - {name: lag, type: u64, doc: The sum of unread and unfinished.}
       - {name: removed, type: u64, doc: Offsets that retention or deletion removed before it read them.}
+      - {name: passed_streams, type: u32, needs: consumer_watch, presence: tail_flag, doc: "Streams that have their share of the window, so that it passes their records and catches up later."}
+      - {name: passed_offsets, type: u64, needs: consumer_watch, presence: tail_flag, doc: The part of unread that belongs to those streams.}
+      - {name: furthest_passed, type: string, bound: route_bytes_max, needs: consumer_watch, presence: tail_flag, doc: The route of the stream with the most passed offsets.}
     read_only: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_NOT_FOUND, STREAM_INVALID_SETTING, STORAGE_CORRUPT]
     envelope: coded

@@ -146,7 +146,7 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 				}
 			}
 			if probe == 0 {
-				got = slices.Concat(got, readControl(s), readSharing(s), readRevocations(s), readFrozen(s))
+				got = slices.Concat(got, readControl(s), readSharing(s), readPassing(s), readRevocations(s), readFrozen(s))
 			}
 			if probe == probes[len(probes)-1] {
 				c := s.dial(familyNumbers[0])

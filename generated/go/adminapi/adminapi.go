@@ -611,7 +611,7 @@ type StreamConsumer struct {
 	StoppedSeconds float64 `json:"stopped_seconds"`
 	// The first offset of the selector's scope that it has not examined.
 	Position uint64 `json:"position"`
-	// Offsets that it has not examined, including those that will not match.
+	// Offsets that it has not examined or has passed, including those that will not match.
 	Unread uint64 `json:"unread"`
 	// Unfinished jobs of its queue.
 	Unfinished uint64 `json:"unfinished"`
@@ -622,6 +622,12 @@ type StreamConsumer struct {
 	// The largest part of a stream's age or size limit that unread records take. At 100 they are removed. It is a few
 	// seconds old, and a size is estimated.
 	RetentionPercent uint32 `json:"retention_percent"`
+	// Streams that have their share of the window, so that it passes their records and catches up later.
+	PassedStreams uint32 `json:"passed_streams,omitempty"`
+	// The part of unread that belongs to those streams.
+	PassedOffsets uint64 `json:"passed_offsets,omitempty"`
+	// The route of the stream with the most passed offsets.
+	FurthestPassed string `json:"furthest_passed,omitempty"`
 }
 
 // Values of order of stream_consumer.

@@ -763,6 +763,15 @@ const (
 	// StreamConsumerJobsBytesMax: bytes of jobs, per one write of a consumer; a family has about four in flight. Beyond it:
 	// continue with the next write.
 	StreamConsumerJobsBytesMax = 1048576
+	// StreamConsumerStreamJobsMax: unfinished jobs of one stream, per consumer with the order stream. An operator may
+	// change it. Beyond it: it passes the stream's records, and catches up later.
+	StreamConsumerStreamJobsMax = 100
+	// StreamConsumerPassedStreamsMax: passed streams, per consumer. An operator may change it. Beyond it: further streams
+	// fill the window, at which it stops reading.
+	StreamConsumerPassedStreamsMax = 1024
+	// StreamConsumerSmallWindowMax: unfinished jobs that wait behind no other, and new dead letters, per consumer whose
+	// quota or queue is full. An operator may change it. Beyond it: it stops reading until jobs finish.
+	StreamConsumerSmallWindowMax = 16
 	// StreamConsumerWaitSecsMax: s, per 621. Beyond it: treated as 300.
 	StreamConsumerWaitSecsMax = 300
 	// StreamConsumerReceiptBytesMax: bytes, per 621. Beyond it: 2010.
@@ -1287,6 +1296,9 @@ var All = []Bound{
 	{Name: "stream_consumers_per_family_max", Default: StreamConsumersPerFamilyMax, Least: 1, Unit: "consumers", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
 	{Name: "stream_consumer_family_bytes_max", Default: StreamConsumerFamilyBytesMax, Least: 1, Unit: "bytes of definitions incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2019", Because: "only that request needs to fail"},
 	{Name: "stream_consumer_jobs_bytes_max", Default: StreamConsumerJobsBytesMax, Unit: "bytes of jobs", Scope: "one write of a consumer; a family has about four in flight", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "continue with the next write", Because: "Consumers must leave storage_pending_bytes_max to requests."},
+	{Name: "stream_consumer_stream_jobs_max", Default: StreamConsumerStreamJobsMax, Least: 4, Unit: "unfinished jobs of one stream", Scope: "consumer with the order stream", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it passes the stream's records, and catches up later", Because: "One failing stream must not fill the window."},
+	{Name: "stream_consumer_passed_streams_max", Default: StreamConsumerPassedStreamsMax, Unit: "passed streams", Scope: "consumer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "further streams fill the window, at which it stops reading", Because: "Each takes a row and memory."},
+	{Name: "stream_consumer_small_window_max", Default: StreamConsumerSmallWindowMax, Unit: "unfinished jobs that wait behind no other, and new dead letters", Scope: "consumer whose quota or queue is full", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "it stops reading until jobs finish", Because: "Workers must be able to work off stored records, but jobs beyond a limit must stay few."},
 	{Name: "stream_consumer_wait_secs_max", Default: StreamConsumerWaitSecsMax, Unit: "s", Scope: "621", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 300", Because: "the client asks again"},
 	{Name: "stream_consumer_receipt_bytes_max", Default: StreamConsumerReceiptBytesMax, Unit: "bytes", Scope: "621", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The broker issues no longer receipt."},
 	{Name: "stream_consumer_watches_per_session_max", Default: StreamConsumerWatchesPerSessionMax, Least: 1, Unit: "parked WATCH_CONSUMER requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},

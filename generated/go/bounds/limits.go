@@ -173,6 +173,9 @@ type Limits struct {
 	StreamConsumerWindowBytesMax       int64 // bytes of unfinished jobs incl. overhead
 	StreamConsumersPerFamilyMax        int64 // consumers
 	StreamConsumerFamilyBytesMax       int64 // bytes of definitions incl. overhead
+	StreamConsumerStreamJobsMax        int64 // unfinished jobs of one stream
+	StreamConsumerPassedStreamsMax     int64 // passed streams
+	StreamConsumerSmallWindowMax       int64 // unfinished jobs that wait behind no other, and new dead letters
 	StreamConsumerWatchesPerSessionMax int64 // parked WATCH_CONSUMER requests
 	StreamRetentionFamilyBytesMax      int64 // bytes: its route plus 128 for each stream with a retention setting
 	StreamFollowersPerSessionMax       int64 // parked FETCH requests
@@ -370,6 +373,9 @@ func Default() Limits {
 		StreamConsumerWindowBytesMax:       StreamConsumerWindowBytesMax,
 		StreamConsumersPerFamilyMax:        StreamConsumersPerFamilyMax,
 		StreamConsumerFamilyBytesMax:       StreamConsumerFamilyBytesMax,
+		StreamConsumerStreamJobsMax:        StreamConsumerStreamJobsMax,
+		StreamConsumerPassedStreamsMax:     StreamConsumerPassedStreamsMax,
+		StreamConsumerSmallWindowMax:       StreamConsumerSmallWindowMax,
 		StreamConsumerWatchesPerSessionMax: StreamConsumerWatchesPerSessionMax,
 		StreamRetentionFamilyBytesMax:      StreamRetentionFamilyBytesMax,
 		StreamFollowersPerSessionMax:       StreamFollowersPerSessionMax,
@@ -764,6 +770,12 @@ func (l *Limits) field(name string) *int64 {
 		return &l.StreamConsumersPerFamilyMax
 	case "stream_consumer_family_bytes_max":
 		return &l.StreamConsumerFamilyBytesMax
+	case "stream_consumer_stream_jobs_max":
+		return &l.StreamConsumerStreamJobsMax
+	case "stream_consumer_passed_streams_max":
+		return &l.StreamConsumerPassedStreamsMax
+	case "stream_consumer_small_window_max":
+		return &l.StreamConsumerSmallWindowMax
 	case "stream_consumer_watches_per_session_max":
 		return &l.StreamConsumerWatchesPerSessionMax
 	case "stream_retention_family_bytes_max":

@@ -652,7 +652,7 @@ const (
 	StreamConsumerStateReading StreamConsumerState = "reading"
 	// Its queue has as many unfinished jobs or bytes as its window allows.
 	StreamConsumerStateWindowFull StreamConsumerState = "window_full"
-	// Its queue, its family's quota or the disk is full.
+	// The disk is full, or its queue or its family's quota is and leaves it only a small window.
 	StreamConsumerStateQueueFull StreamConsumerState = "queue_full"
 	// The next record cannot be read. Seek past it.
 	StreamConsumerStateCorrupt StreamConsumerState = "corrupt"
@@ -683,7 +683,8 @@ type StreamConsumerInfo struct {
 	State StreamConsumerState
 	// The first offset of the selector's scope that it has not examined.
 	Position uint64
-	// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+	// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+	// match.
 	Unread uint64
 	// Unfinished jobs of its queue.
 	Unfinished uint64
@@ -691,6 +692,13 @@ type StreamConsumerInfo struct {
 	Lag uint64
 	// Offsets that retention or deletion removed before it read them.
 	Removed uint64
+	// Streams that have their share of the window, so that it passes their records and catches up later. The broker may
+	// leave it unset.
+	PassedStreams *uint32
+	// The part of unread that belongs to those streams. The broker may leave it unset.
+	PassedOffsets *uint64
+	// The route of the stream with the most passed offsets. The broker may leave it unset.
+	FurthestPassed *string
 }
 
 func _decodeStreamConsumerInfo(r wire.StreamConsumerInfoReply) (v StreamConsumerInfo) {
@@ -706,6 +714,15 @@ func _decodeStreamConsumerInfo(r wire.StreamConsumerInfoReply) (v StreamConsumer
 	v.Unfinished = r.Unfinished
 	v.Lag = r.Lag
 	v.Removed = r.Removed
+	if r.HasPassedStreams {
+		v.PassedStreams = decodePresent(r.PassedStreams)
+	}
+	if r.HasPassedOffsets {
+		v.PassedOffsets = decodePresent(r.PassedOffsets)
+	}
+	if r.HasFurthestPassed {
+		v.FurthestPassed = decodePresent(r.FurthestPassed)
+	}
 	return v
 }
 

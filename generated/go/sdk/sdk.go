@@ -666,7 +666,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapJobControl | wire.CapJobEndings | wire.CapJobStarts | wire.CapStreamControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapJobControl | wire.CapJobEndings | wire.CapJobStarts | wire.CapStreamControl | wire.CapTransfer
 
 // envTLS has the variables that make an address without a scheme mean TLS, separated by spaces.
 const envTLS = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT"

@@ -76,7 +76,8 @@ const (
 	StreamConsumerStateReading StreamConsumerState = 0
 	// StreamConsumerStateWindowFull: its queue has as many unfinished jobs or bytes as its window allows.
 	StreamConsumerStateWindowFull StreamConsumerState = 1
-	// StreamConsumerStateQueueFull: its queue, its family's quota or the disk is full.
+	// StreamConsumerStateQueueFull: the disk is full, or its queue or its family's quota is and leaves it only a small
+	// window.
 	StreamConsumerStateQueueFull StreamConsumerState = 2
 	// StreamConsumerStateCorrupt: the next record cannot be read. Seek past it.
 	StreamConsumerStateCorrupt StreamConsumerState = 3
@@ -5810,7 +5811,7 @@ type StreamConsumerInfoReply struct {
 	State StreamConsumerState
 	// The first offset of the selector's scope that it has not examined.
 	Position uint64
-	// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+	// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not match.
 	Unread uint64
 	// Unfinished jobs of its queue.
 	Unfinished uint64
@@ -5818,12 +5819,23 @@ type StreamConsumerInfoReply struct {
 	Lag uint64
 	// Offsets that retention or deletion removed before it read them.
 	Removed uint64
+	// Streams that have their share of the window, so that it passes their records and catches up later; on the wire only
+	// with HasPassedStreams.
+	PassedStreams    uint32
+	HasPassedStreams bool
+	// The part of unread that belongs to those streams; on the wire only with HasPassedOffsets.
+	PassedOffsets    uint64
+	HasPassedOffsets bool
+	// The route of the stream with the most passed offsets; at most route_bytes_max bytes, on the wire only with
+	// HasFurthestPassed.
+	FurthestPassed    string
+	HasFurthestPassed bool
 }
 
 // Sizes of a StreamConsumerInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	StreamConsumerInfoReplyMinSize = 63
-	StreamConsumerInfoReplyMaxSize = 37439
+	StreamConsumerInfoReplyMaxSize = 41554
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5859,23 +5871,47 @@ func (m *StreamConsumerInfoReply) write(w *codec.Writer) {
 	w.U64(m.Unfinished)
 	w.U64(m.Lag)
 	w.U64(m.Removed)
+	if m.HasPassedStreams || m.HasPassedOffsets || m.HasFurthestPassed {
+		w.Bool(m.HasPassedStreams)
+	}
+	if m.HasPassedStreams {
+		w.U32(m.PassedStreams)
+	}
+	if m.HasPassedOffsets || m.HasFurthestPassed {
+		w.Bool(m.HasPassedOffsets)
+	}
+	if m.HasPassedOffsets {
+		w.U64(m.PassedOffsets)
+	}
+	if m.HasFurthestPassed {
+		w.Bool(m.HasFurthestPassed)
+	}
+	if m.HasFurthestPassed {
+		w.String(&fieldStreamConsumerInfoReply_FurthestPassed, m.FurthestPassed, bounds.RouteBytesMax)
+	}
 }
 
 // StreamConsumerInfoReplyView is a StreamConsumerInfoReply whose text, bytes and lists alias the value that it was read
 // from.
 type StreamConsumerInfoReplyView struct {
-	Selector    []byte
-	Order       StreamConsumerOrder
-	Types       StringList
-	ExceptTypes StringList
-	TypePrefix  []byte
-	Window      uint32
-	State       StreamConsumerState
-	Position    uint64
-	Unread      uint64
-	Unfinished  uint64
-	Lag         uint64
-	Removed     uint64
+	Selector          []byte
+	Order             StreamConsumerOrder
+	Types             StringList
+	ExceptTypes       StringList
+	TypePrefix        []byte
+	Window            uint32
+	State             StreamConsumerState
+	Position          uint64
+	Unread            uint64
+	Unfinished        uint64
+	Lag               uint64
+	Removed           uint64
+	PassedStreams     uint32
+	HasPassedStreams  bool
+	PassedOffsets     uint64
+	HasPassedOffsets  bool
+	FurthestPassed    []byte
+	HasFurthestPassed bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -5890,18 +5926,24 @@ func (v *StreamConsumerInfoReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamConsumerInfoReplyView) Owned() StreamConsumerInfoReply {
 	return StreamConsumerInfoReply{
-		Selector:    string(v.Selector),
-		Order:       v.Order,
-		Types:       v.Types.Owned(),
-		ExceptTypes: v.ExceptTypes.Owned(),
-		TypePrefix:  string(v.TypePrefix),
-		Window:      v.Window,
-		State:       v.State,
-		Position:    v.Position,
-		Unread:      v.Unread,
-		Unfinished:  v.Unfinished,
-		Lag:         v.Lag,
-		Removed:     v.Removed,
+		Selector:          string(v.Selector),
+		Order:             v.Order,
+		Types:             v.Types.Owned(),
+		ExceptTypes:       v.ExceptTypes.Owned(),
+		TypePrefix:        string(v.TypePrefix),
+		Window:            v.Window,
+		State:             v.State,
+		Position:          v.Position,
+		Unread:            v.Unread,
+		Unfinished:        v.Unfinished,
+		Lag:               v.Lag,
+		Removed:           v.Removed,
+		PassedStreams:     v.PassedStreams,
+		HasPassedStreams:  v.HasPassedStreams,
+		PassedOffsets:     v.PassedOffsets,
+		HasPassedOffsets:  v.HasPassedOffsets,
+		FurthestPassed:    string(v.FurthestPassed),
+		HasFurthestPassed: v.HasFurthestPassed,
 	}
 }
 
@@ -5921,6 +5963,24 @@ func (v *StreamConsumerInfoReplyView) read(r *codec.Reader) {
 	v.Unfinished = r.U64(&fieldStreamConsumerInfoReply_Unfinished)
 	v.Lag = r.U64(&fieldStreamConsumerInfoReply_Lag)
 	v.Removed = r.U64(&fieldStreamConsumerInfoReply_Removed)
+	if r.More() {
+		v.HasPassedStreams = r.Bool(&fieldStreamConsumerInfoReply_PassedStreams)
+	}
+	if v.HasPassedStreams {
+		v.PassedStreams = r.U32(&fieldStreamConsumerInfoReply_PassedStreams)
+	}
+	if r.More() {
+		v.HasPassedOffsets = r.Bool(&fieldStreamConsumerInfoReply_PassedOffsets)
+	}
+	if v.HasPassedOffsets {
+		v.PassedOffsets = r.U64(&fieldStreamConsumerInfoReply_PassedOffsets)
+	}
+	if r.More() {
+		v.HasFurthestPassed = r.Bool(&fieldStreamConsumerInfoReply_FurthestPassed)
+	}
+	if v.HasFurthestPassed {
+		v.FurthestPassed = r.String(&fieldStreamConsumerInfoReply_FurthestPassed, bounds.RouteBytesMax)
+	}
 }
 
 // StreamSetRetentionRequest asks for stream.set_retention (message 620). Change the limits of a stream's retention that

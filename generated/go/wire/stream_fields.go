@@ -625,20 +625,23 @@ const rulesStreamConsumerInfoReply = "S-94"
 
 // Fields of StreamConsumerInfoReply as errors name them.
 var (
-	valueStreamConsumerInfoReply             = codec.Field{Name: "stream.consumer_info.reply", Clause: rulesStreamConsumerInfoReply}
-	statusStreamConsumerInfoReply            = codec.Field{Name: "stream.consumer_info.reply.status", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Selector    = codec.Field{Name: "stream.consumer_info.reply.selector", Bound: "route_bytes_max", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Order       = codec.Field{Name: "stream.consumer_info.reply.order", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Types       = codec.Field{Name: "stream.consumer_info.reply.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_ExceptTypes = codec.Field{Name: "stream.consumer_info.reply.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_TypePrefix  = codec.Field{Name: "stream.consumer_info.reply.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Window      = codec.Field{Name: "stream.consumer_info.reply.window", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_State       = codec.Field{Name: "stream.consumer_info.reply.state", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Position    = codec.Field{Name: "stream.consumer_info.reply.position", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Unread      = codec.Field{Name: "stream.consumer_info.reply.unread", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Unfinished  = codec.Field{Name: "stream.consumer_info.reply.unfinished", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Lag         = codec.Field{Name: "stream.consumer_info.reply.lag", Clause: rulesStreamConsumerInfoReply}
-	fieldStreamConsumerInfoReply_Removed     = codec.Field{Name: "stream.consumer_info.reply.removed", Clause: rulesStreamConsumerInfoReply}
+	valueStreamConsumerInfoReply                = codec.Field{Name: "stream.consumer_info.reply", Clause: rulesStreamConsumerInfoReply}
+	statusStreamConsumerInfoReply               = codec.Field{Name: "stream.consumer_info.reply.status", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Selector       = codec.Field{Name: "stream.consumer_info.reply.selector", Bound: "route_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Order          = codec.Field{Name: "stream.consumer_info.reply.order", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Types          = codec.Field{Name: "stream.consumer_info.reply.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_ExceptTypes    = codec.Field{Name: "stream.consumer_info.reply.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_TypePrefix     = codec.Field{Name: "stream.consumer_info.reply.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Window         = codec.Field{Name: "stream.consumer_info.reply.window", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_State          = codec.Field{Name: "stream.consumer_info.reply.state", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Position       = codec.Field{Name: "stream.consumer_info.reply.position", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Unread         = codec.Field{Name: "stream.consumer_info.reply.unread", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Unfinished     = codec.Field{Name: "stream.consumer_info.reply.unfinished", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Lag            = codec.Field{Name: "stream.consumer_info.reply.lag", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Removed        = codec.Field{Name: "stream.consumer_info.reply.removed", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_PassedStreams  = codec.Field{Name: "stream.consumer_info.reply.passed_streams", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_PassedOffsets  = codec.Field{Name: "stream.consumer_info.reply.passed_offsets", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_FurthestPassed = codec.Field{Name: "stream.consumer_info.reply.furthest_passed", Bound: "route_bytes_max", Clause: rulesStreamConsumerInfoReply}
 )
 
 const rulesStreamSetRetentionRequest = "S-82"

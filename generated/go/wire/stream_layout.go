@@ -2082,7 +2082,7 @@ var layoutStreamConsumerInfoReply = codec.Layout{
 			Name:  "unread",
 			Field: &fieldStreamConsumerInfoReply_Unread,
 			Type:  codec.TypeU64,
-			Doc:   "Offsets that it has not examined. This is an upper bound of its records, because some may not match.",
+			Doc:   "Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not match.",
 		},
 		{
 			Name:  "unfinished",
@@ -2101,6 +2101,28 @@ var layoutStreamConsumerInfoReply = codec.Layout{
 			Field: &fieldStreamConsumerInfoReply_Removed,
 			Type:  codec.TypeU64,
 			Doc:   "Offsets that retention or deletion removed before it read them.",
+		},
+		{
+			Name:     "passed_streams",
+			Field:    &fieldStreamConsumerInfoReply_PassedStreams,
+			Type:     codec.TypeU32,
+			Doc:      "Streams that have their share of the window, so that it passes their records and catches up later.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "passed_offsets",
+			Field:    &fieldStreamConsumerInfoReply_PassedOffsets,
+			Type:     codec.TypeU64,
+			Doc:      "The part of unread that belongs to those streams.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "furthest_passed",
+			Field:    &fieldStreamConsumerInfoReply_FurthestPassed,
+			Type:     codec.TypeString,
+			Doc:      "The route of the stream with the most passed offsets.",
+			MaxBytes: bounds.RouteBytesMax,
+			Presence: codec.TailFlagged,
 		},
 	},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xcdfe84273e2b626f
+	SpecFingerprint uint64 = 0xddab7486ba1bad9d
 	HelloVersion           = 1
 )
 

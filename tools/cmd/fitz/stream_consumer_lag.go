@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -13,7 +14,8 @@ import (
 // lagHelp explains the counts of a consumer (S-94).
 const lagHelp = `The lag is the unread offsets plus the unfinished jobs of the queue. Unread offsets include records that will not
 match. Removed counts those that retention or deletion took before they were read, so up to that many jobs are
-missing. The state is reading, or names why the consumer has stopped: window_full, queue_full or corrupt.`
+missing. The state is reading, or names why the consumer has stopped: window_full, queue_full or corrupt. A passed stream has
+its share of the window, so its further records count as unread until its jobs have finished.`
 
 type consumerLsCmd struct {
 	Selector string `arg:"" optional:"" default:"queue://**" help:"The queues: queue://realm/area/resource, where * matches one segment and ** any number."`
@@ -37,10 +39,18 @@ func (c *consumerLsCmd) Run(a *app) error {
 		t := a.table("QUEUE", "FROM", "ORDER", "STATE", "POSITION", "LAG", "UNREAD", "UNFINISHED", "REMOVED", "RETENTION")
 		query := queryOf("selector", c.Selector)
 		return t.end(listing(ctx, k, settings.AdminPathStreamConsumers, query, func(x adminapi.StreamConsumer) error {
-			return t.addNoted(x, "REASON", x.Reason, x.Queue, x.Selector, x.Order, x.State, x.Position, x.Lag, x.Unread,
+			return t.addNoted(x, "REASON", cmp.Or(x.Reason, passedNote(x)), x.Queue, x.Selector, x.Order, x.State, x.Position, x.Lag, x.Unread,
 				x.Unfinished, x.Removed, fmt.Sprint(x.RetentionPercent, "%"))
 		}))
 	})
+}
+
+// passedNote describes the passed streams of a consumer, or returns the empty string.
+func passedNote(x adminapi.StreamConsumer) string {
+	if x.PassedStreams == 0 {
+		return ""
+	}
+	return fmt.Sprintf("passed streams: %d, of which %s is furthest behind", x.PassedStreams, x.FurthestPassed)
 }
 
 type consumerInfoCmd struct {
@@ -83,6 +93,11 @@ func (c *consumerInfoCmd) Run(a *app) error {
 		f.add("unfinished", info.Unfinished)
 		f.add("lag", info.Lag)
 		f.add("removed", info.Removed)
+		if info.PassedStreams > 0 {
+			f.add("passed_streams", info.PassedStreams)
+			f.add("passed_offsets", info.PassedOffsets)
+			f.add("furthest_passed", info.FurthestPassed)
+		}
 		return f.print(a)
 	})
 }

@@ -956,6 +956,15 @@ pub const STREAM_CONSUMER_FAMILY_BYTES_MAX: u64 = 33554432;
 /// Bytes of jobs, per one write of a consumer; a family has about four in flight.
 pub const STREAM_CONSUMER_JOBS_BYTES_MAX: u64 = 1048576;
 
+/// Unfinished jobs of one stream, per consumer with the order stream.
+pub const STREAM_CONSUMER_STREAM_JOBS_MAX: u64 = 100;
+
+/// Passed streams, per consumer.
+pub const STREAM_CONSUMER_PASSED_STREAMS_MAX: u64 = 1024;
+
+/// Unfinished jobs that wait behind no other, and new dead letters, per consumer whose quota or queue is full.
+pub const STREAM_CONSUMER_SMALL_WINDOW_MAX: u64 = 16;
+
 /// S, per 621.
 pub const STREAM_CONSUMER_WAIT_SECS_MAX: u64 = 300;
 

@@ -594,6 +594,9 @@ fn show_stream_consumer_info(r: crate::StreamConsumerInfo) -> NamedValue {
         ("unfinished", NamedValue::text(r.unfinished)),
         ("lag", NamedValue::text(r.lag)),
         ("removed", NamedValue::text(r.removed)),
+        ("passed_streams", r.passed_streams.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("passed_offsets", r.passed_offsets.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("furthest_passed", r.furthest_passed.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 

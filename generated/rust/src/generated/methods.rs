@@ -922,7 +922,7 @@ pub enum StreamConsumerState {
     Reading,
     /// Its queue has as many unfinished jobs or bytes as its window allows.
     WindowFull,
-    /// Its queue, its family's quota or the disk is full.
+    /// The disk is full, or its queue or its family's quota is and leaves it only a small window.
     QueueFull,
     /// The next record cannot be read. Seek past it.
     Corrupt,
@@ -968,7 +968,8 @@ pub struct StreamConsumerInfo {
     pub state: StreamConsumerState,
     /// The first offset of the selector's scope that it has not examined.
     pub position: u64,
-    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    /// match.
     pub unread: u64,
     /// Unfinished jobs of its queue.
     pub unfinished: u64,
@@ -976,6 +977,13 @@ pub struct StreamConsumerInfo {
     pub lag: u64,
     /// Offsets that retention or deletion removed before it read them.
     pub removed: u64,
+    /// Streams that have their share of the window, so that it passes their records and catches up later. The broker
+    /// may leave it unset.
+    pub passed_streams: Option<u32>,
+    /// The part of unread that belongs to those streams. The broker may leave it unset.
+    pub passed_offsets: Option<u64>,
+    /// The route of the stream with the most passed offsets. The broker may leave it unset.
+    pub furthest_passed: Option<String>,
 }
 
 pub(crate) fn decode_stream_consumer_info(r: super::stream::StreamConsumerInfoReply) -> StreamConsumerInfo {
@@ -992,6 +1000,9 @@ pub(crate) fn decode_stream_consumer_info(r: super::stream::StreamConsumerInfoRe
         unfinished: r.unfinished,
         lag: r.lag,
         removed: r.removed,
+        passed_streams: r.passed_streams,
+        passed_offsets: r.passed_offsets,
+        furthest_passed: r.furthest_passed,
     }
 }
 

@@ -69,7 +69,7 @@ pub enum StreamConsumerState {
     Reading = 0,
     /// Its queue has as many unfinished jobs or bytes as its window allows.
     WindowFull = 1,
-    /// Its queue, its family's quota or the disk is full.
+    /// The disk is full, or its queue or its family's quota is and leaves it only a small window.
     QueueFull = 2,
     /// The next record cannot be read. Seek past it.
     Corrupt = 3,
@@ -2308,7 +2308,8 @@ pub struct StreamConsumerInfoReply {
     pub state: StreamConsumerState,
     /// The first offset of the selector's scope that it has not examined.
     pub position: u64,
-    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    /// match.
     pub unread: u64,
     /// Unfinished jobs of its queue.
     pub unfinished: u64,
@@ -2316,6 +2317,12 @@ pub struct StreamConsumerInfoReply {
     pub lag: u64,
     /// Offsets that retention or deletion removed before it read them.
     pub removed: u64,
+    /// Streams that have their share of the window, so that it passes their records and catches up later.
+    pub passed_streams: Option<u32>,
+    /// The part of unread that belongs to those streams.
+    pub passed_offsets: Option<u64>,
+    /// The route of the stream with the most passed offsets; at most route_bytes_max bytes.
+    pub furthest_passed: Option<String>,
     pub _extensible: (),
 }
 
@@ -2334,6 +2341,24 @@ impl Record for StreamConsumerInfoReply {
         w.field("unfinished", "").u64(self.unfinished);
         w.field("lag", "").u64(self.lag);
         w.field("removed", "").u64(self.removed);
+        if self.passed_streams.is_some() || self.passed_offsets.is_some() || self.furthest_passed.is_some() {
+            w.flag(self.passed_streams.is_some());
+        }
+        if let Some(v) = &self.passed_streams {
+            w.field("passed_streams", "").u32(*v);
+        }
+        if self.passed_offsets.is_some() || self.furthest_passed.is_some() {
+            w.flag(self.passed_offsets.is_some());
+        }
+        if let Some(v) = &self.passed_offsets {
+            w.field("passed_offsets", "").u64(*v);
+        }
+        if self.furthest_passed.is_some() {
+            w.flag(self.furthest_passed.is_some());
+        }
+        if let Some(v) = &self.furthest_passed {
+            w.field("furthest_passed", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -2350,7 +2375,10 @@ impl Record for StreamConsumerInfoReply {
         let unfinished = r.u64()?;
         let lag = r.u64()?;
         let removed = r.u64()?;
-        Ok(Self { selector, order, types, except_types, type_prefix, window, state, position, unread, unfinished, lag, removed, _extensible: () })
+        let passed_streams = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
+        let passed_offsets = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let furthest_passed = if r.more() && r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
+        Ok(Self { selector, order, types, except_types, type_prefix, window, state, position, unread, unfinished, lag, removed, passed_streams, passed_offsets, furthest_passed, _extensible: () })
     }
 }
 

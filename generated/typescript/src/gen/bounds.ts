@@ -957,6 +957,15 @@ export const streamConsumerFamilyBytesMax = 33554432;
 /** Bytes of jobs, per one write of a consumer; a family has about four in flight. */
 export const streamConsumerJobsBytesMax = 1048576;
 
+/** Unfinished jobs of one stream, per consumer with the order stream. */
+export const streamConsumerStreamJobsMax = 100;
+
+/** Passed streams, per consumer. */
+export const streamConsumerPassedStreamsMax = 1024;
+
+/** Unfinished jobs that wait behind no other, and new dead letters, per consumer whose quota or queue is full. */
+export const streamConsumerSmallWindowMax = 16;
+
 /** S, per 621. */
 export const streamConsumerWaitSecsMax = 300;
 

@@ -326,6 +326,9 @@ function showStreamConsumerInfo(r: StreamConsumerInfo): unknown {
     unfinished: String(r.unfinished),
     lag: String(r.lag),
     removed: String(r.removed),
+    passed_streams: r.passedStreams === undefined ? null : String(r.passedStreams),
+    passed_offsets: r.passedOffsets === undefined ? null : String(r.passedOffsets),
+    furthest_passed: r.furthestPassed === undefined ? null : String(r.furthestPassed),
   };
 }
 

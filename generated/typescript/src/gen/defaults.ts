@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0xcdfe84273e2b626fn;
+export const specFingerprint = 0xddab7486ba1bad9dn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -51,7 +51,7 @@ export const StreamConsumerState = {
   reading: 0,
   /** Its queue has as many unfinished jobs or bytes as its window allows. */
   windowFull: 1,
-  /** Its queue, its family's quota or the disk is full. */
+  /** The disk is full, or its queue or its family's quota is and leaves it only a small window. */
   queueFull: 2,
   /** The next record cannot be read. Seek past it. */
   corrupt: 3,
@@ -2033,7 +2033,9 @@ export interface StreamConsumerInfoReply {
   readonly state: StreamConsumerState;
   /** The first offset of the selector's scope that it has not examined. */
   readonly position: bigint;
-  /** Offsets that it has not examined. This is an upper bound of its records, because some may not match. */
+  /**
+   * Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not match.
+   */
   readonly unread: bigint;
   /** Unfinished jobs of its queue. */
   readonly unfinished: bigint;
@@ -2041,6 +2043,12 @@ export interface StreamConsumerInfoReply {
   readonly lag: bigint;
   /** Offsets that retention or deletion removed before it read them. */
   readonly removed: bigint;
+  /** Streams that have their share of the window, so that it passes their records and catches up later. */
+  readonly passedStreams?: number | undefined;
+  /** The part of unread that belongs to those streams. */
+  readonly passedOffsets?: bigint | undefined;
+  /** The route of the stream with the most passed offsets; at most route_bytes_max bytes. */
+  readonly furthestPassed?: string | undefined;
 }
 
 function writeStreamConsumerInfoReply(w: Writer, v: StreamConsumerInfoReply): void {
@@ -2061,6 +2069,21 @@ function writeStreamConsumerInfoReply(w: Writer, v: StreamConsumerInfoReply): vo
   w.field('unfinished').u64(v.unfinished);
   w.field('lag').u64(v.lag);
   w.field('removed').u64(v.removed);
+  if (v.passedStreams !== undefined || v.passedOffsets !== undefined || v.furthestPassed !== undefined) {
+    if (w.flag(v.passedStreams)) {
+      w.field('passed_streams').u32(v.passedStreams);
+    }
+  }
+  if (v.passedOffsets !== undefined || v.furthestPassed !== undefined) {
+    if (w.flag(v.passedOffsets)) {
+      w.field('passed_offsets').u64(v.passedOffsets);
+    }
+  }
+  if (v.furthestPassed !== undefined) {
+    if (w.flag(v.furthestPassed)) {
+      w.field('furthest_passed', 'route_bytes_max').text(v.furthestPassed, routeBytesMax);
+    }
+  }
 }
 
 function readStreamConsumerInfoReply(r: Reader): StreamConsumerInfoReply {
@@ -2077,7 +2100,10 @@ function readStreamConsumerInfoReply(r: Reader): StreamConsumerInfoReply {
   const $unfinished = r.u64();
   const $lag = r.u64();
   const $removed = r.u64();
-  return { selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, state: $state, position: $position, unread: $unread, unfinished: $unfinished, lag: $lag, removed: $removed };
+  const $passedStreams = r.more && r.bool() ? r.u32() : undefined;
+  const $passedOffsets = r.more && r.bool() ? r.u64() : undefined;
+  const $furthestPassed = r.more && r.bool() ? r.text(routeBytesMax) : undefined;
+  return { selector: $selector, order: $order, types: $types, exceptTypes: $exceptTypes, typePrefix: $typePrefix, window: $window, state: $state, position: $position, unread: $unread, unfinished: $unfinished, lag: $lag, removed: $removed, passedStreams: $passedStreams, passedOffsets: $passedOffsets, furthestPassed: $furthestPassed };
 }
 
 /**

@@ -70,7 +70,7 @@ export const numbersOfStreamConsumerStart = { first: 0, end: 1 } as const;
  * Whether a consumer reads, or why it has stopped.
  * reading: It makes a job of each new record.
  * window_full: Its queue has as many unfinished jobs or bytes as its window allows.
- * queue_full: Its queue, its family's quota or the disk is full.
+ * queue_full: The disk is full, or its queue or its family's quota is and leaves it only a small window.
  * corrupt: The next record cannot be read. Seek past it.
  */
 export type StreamConsumerState = 'reading' | 'window_full' | 'queue_full' | 'corrupt';
@@ -96,7 +96,9 @@ export interface StreamConsumerInfo {
   readonly state: StreamConsumerState;
   /** The first offset of the selector's scope that it has not examined. */
   readonly position: bigint;
-  /** Offsets that it has not examined. This is an upper bound of its records, because some may not match. */
+  /**
+   * Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not match.
+   */
   readonly unread: bigint;
   /** Unfinished jobs of its queue. */
   readonly unfinished: bigint;
@@ -104,6 +106,15 @@ export interface StreamConsumerInfo {
   readonly lag: bigint;
   /** Offsets that retention or deletion removed before it read them. */
   readonly removed: bigint;
+  /**
+   * Streams that have their share of the window, so that it passes their records and catches up later. The broker may
+   * leave it unset.
+   */
+  readonly passedStreams: number | undefined;
+  /** The part of unread that belongs to those streams. The broker may leave it unset. */
+  readonly passedOffsets: bigint | undefined;
+  /** The route of the stream with the most passed offsets. The broker may leave it unset. */
+  readonly furthestPassed: string | undefined;
 }
 
 /** @internal */
@@ -121,6 +132,9 @@ export function decodeStreamConsumerInfo($r: Wire_StreamConsumerInfoReply): Stre
     unfinished: $r.unfinished,
     lag: $r.lag,
     removed: $r.removed,
+    passedStreams: $r.passedStreams,
+    passedOffsets: $r.passedOffsets,
+    furthestPassed: $r.furthestPassed,
   });
 }
 

@@ -966,6 +966,17 @@ internal static class Bounds
     /// <summary>Bytes of jobs, per one write of a consumer; a family has about four in flight.</summary>
     public const int StreamConsumerJobsBytesMax = 1048576;
 
+    /// <summary>Unfinished jobs of one stream, per consumer with the order stream.</summary>
+    public const int StreamConsumerStreamJobsMax = 100;
+
+    /// <summary>Passed streams, per consumer.</summary>
+    public const int StreamConsumerPassedStreamsMax = 1024;
+
+    /// <summary>
+    /// Unfinished jobs that wait behind no other, and new dead letters, per consumer whose quota or queue is full.
+    /// </summary>
+    public const int StreamConsumerSmallWindowMax = 16;
+
     /// <summary>S, per 621.</summary>
     public const int StreamConsumerWaitSecsMax = 300;
 

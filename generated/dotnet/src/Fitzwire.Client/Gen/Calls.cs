@@ -405,6 +405,9 @@ public static partial class Methods
         ["unfinished"] = ShowValue(r.Unfinished),
         ["lag"] = ShowValue(r.Lag),
         ["removed"] = ShowValue(r.Removed),
+        ["passed_streams"] = r.PassedStreams is { } _somePassedStreams ? ShowValue(_somePassedStreams) : null,
+        ["passed_offsets"] = r.PassedOffsets is { } _somePassedOffsets ? ShowValue(_somePassedOffsets) : null,
+        ["furthest_passed"] = r.FurthestPassed is { } _someFurthestPassed ? ShowValue(_someFurthestPassed) : null,
     };
 
     private static JsonNode Show(StreamRetention r) => new JsonObject

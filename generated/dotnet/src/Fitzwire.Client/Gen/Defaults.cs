@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0xcdfe84273e2b626f;
+    public const ulong SpecFingerprint = 0xddab7486ba1bad9d;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

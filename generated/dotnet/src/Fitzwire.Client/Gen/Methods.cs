@@ -448,7 +448,7 @@ public enum StreamConsumerState : byte
     /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
     WindowFull = 1,
 
-    /// <summary>Its queue, its family's quota or the disk is full.</summary>
+    /// <summary>The disk is full, or its queue or its family's quota is and leaves it only a small window.</summary>
     QueueFull = 2,
 
     /// <summary>The next record cannot be read. Seek past it.</summary>
@@ -483,7 +483,8 @@ public sealed record StreamConsumerInfo
     public required ulong Position { get; init; }
 
     /// <summary>
-    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    /// match.
     /// </summary>
     public required ulong Unread { get; init; }
 
@@ -495,6 +496,18 @@ public sealed record StreamConsumerInfo
 
     /// <summary>Offsets that retention or deletion removed before it read them.</summary>
     public required ulong Removed { get; init; }
+
+    /// <summary>
+    /// Streams that have their share of the window, so that it passes their records and catches up later. The broker
+    /// may leave it unset.
+    /// </summary>
+    public uint? PassedStreams { get; init; }
+
+    /// <summary>The part of unread that belongs to those streams. The broker may leave it unset.</summary>
+    public ulong? PassedOffsets { get; init; }
+
+    /// <summary>The route of the stream with the most passed offsets. The broker may leave it unset.</summary>
+    public string? FurthestPassed { get; init; }
 }
 
 /// <summary>The result of stream.set_retention.</summary>
@@ -2364,7 +2377,7 @@ internal static partial class Conversions
         new StreamLocation() { Position = r.Position, DataId = r.DataId };
 
     public static StreamConsumerInfo DecodeStreamConsumerInfo(Wire.StreamConsumerInfoReply r) =>
-        new StreamConsumerInfo() { Selector = r.Selector, Order = (StreamConsumerOrder)r.Order, Types = r.Types, ExceptTypes = r.ExceptTypes, TypePrefix = r.TypePrefix, Window = r.Window, State = (StreamConsumerState)r.State, Position = r.Position, Unread = r.Unread, Unfinished = r.Unfinished, Lag = r.Lag, Removed = r.Removed };
+        new StreamConsumerInfo() { Selector = r.Selector, Order = (StreamConsumerOrder)r.Order, Types = r.Types, ExceptTypes = r.ExceptTypes, TypePrefix = r.TypePrefix, Window = r.Window, State = (StreamConsumerState)r.State, Position = r.Position, Unread = r.Unread, Unfinished = r.Unfinished, Lag = r.Lag, Removed = r.Removed, PassedStreams = r.PassedStreams is { } _somePassedStreams ? _somePassedStreams : default(uint?), PassedOffsets = r.PassedOffsets is { } _somePassedOffsets ? _somePassedOffsets : default(ulong?), FurthestPassed = r.FurthestPassed is { } _someFurthestPassed ? _someFurthestPassed : default(string?) };
 
     public static StreamRetention DecodeStreamRetention(Wire.StreamSetRetentionReply r) =>
         new StreamRetention() { MaxAge = Units.Time(r.MaxAge, 1000), MaxBytes = r.MaxBytes };

@@ -32,7 +32,7 @@ internal enum StreamConsumerState : byte
     /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
     WindowFull = 1,
 
-    /// <summary>Its queue, its family's quota or the disk is full.</summary>
+    /// <summary>The disk is full, or its queue or its family's quota is and leaves it only a small window.</summary>
     QueueFull = 2,
 
     /// <summary>The next record cannot be read. Seek past it.</summary>
@@ -2682,7 +2682,8 @@ internal sealed record StreamConsumerInfoReply
     public required ulong Position { get; init; }
 
     /// <summary>
-    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    /// match.
     /// </summary>
     public required ulong Unread { get; init; }
 
@@ -2694,6 +2695,17 @@ internal sealed record StreamConsumerInfoReply
 
     /// <summary>Offsets that retention or deletion removed before it read them.</summary>
     public required ulong Removed { get; init; }
+
+    /// <summary>
+    /// Streams that have their share of the window, so that it passes their records and catches up later.
+    /// </summary>
+    public uint? PassedStreams { get; init; }
+
+    /// <summary>The part of unread that belongs to those streams.</summary>
+    public ulong? PassedOffsets { get; init; }
+
+    /// <summary>The route of the stream with the most passed offsets; at most route_bytes_max bytes.</summary>
+    public string? FurthestPassed { get; init; }
 }
 
 internal static partial class Codecs
@@ -2717,6 +2729,21 @@ internal static partial class Codecs
         w.Field("unfinished", "").U64(v.Unfinished);
         w.Field("lag", "").U64(v.Lag);
         w.Field("removed", "").U64(v.Removed);
+        if (v.PassedStreams is not null || v.PassedOffsets is not null || v.FurthestPassed is not null) w.Flag(v.PassedStreams is not null);
+        if (v.PassedStreams is { } _passedStreams)
+        {
+            w.Field("passed_streams", "").U32(_passedStreams);
+        }
+        if (v.PassedOffsets is not null || v.FurthestPassed is not null) w.Flag(v.PassedOffsets is not null);
+        if (v.PassedOffsets is { } _passedOffsets)
+        {
+            w.Field("passed_offsets", "").U64(_passedOffsets);
+        }
+        if (v.FurthestPassed is not null) w.Flag(v.FurthestPassed is not null);
+        if (v.FurthestPassed is { } _furthestPassed)
+        {
+            w.Field("furthest_passed", "route_bytes_max").Text(_furthestPassed, Bounds.RouteBytesMax);
+        }
     }
 
     public static StreamConsumerInfoReply ReadStreamConsumerInfoReply(Reader r)
@@ -2734,7 +2761,10 @@ internal static partial class Codecs
         ulong _unfinished = r.U64();
         ulong _lag = r.U64();
         ulong _removed = r.U64();
-        return new() { Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window, State = _state, Position = _position, Unread = _unread, Unfinished = _unfinished, Lag = _lag, Removed = _removed };
+        uint? _passedStreams = r.More && r.Flag() ? r.U32() : null;
+        ulong? _passedOffsets = r.More && r.Flag() ? r.U64() : null;
+        string? _furthestPassed = r.More && r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
+        return new() { Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window, State = _state, Position = _position, Unread = _unread, Unfinished = _unfinished, Lag = _lag, Removed = _removed, PassedStreams = _passedStreams, PassedOffsets = _passedOffsets, FurthestPassed = _furthestPassed };
     }
 }
 

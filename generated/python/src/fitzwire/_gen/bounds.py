@@ -961,6 +961,15 @@ STREAM_CONSUMER_FAMILY_BYTES_MAX: Final = 33554432
 STREAM_CONSUMER_JOBS_BYTES_MAX: Final = 1048576
 """Bytes of jobs, per one write of a consumer; a family has about four in flight."""
 
+STREAM_CONSUMER_STREAM_JOBS_MAX: Final = 100
+"""Unfinished jobs of one stream, per consumer with the order stream."""
+
+STREAM_CONSUMER_PASSED_STREAMS_MAX: Final = 1024
+"""Passed streams, per consumer."""
+
+STREAM_CONSUMER_SMALL_WINDOW_MAX: Final = 16
+"""Unfinished jobs that wait behind no other, and new dead letters, per consumer whose quota or queue is full."""
+
 STREAM_CONSUMER_WAIT_SECS_MAX: Final = 300
 """S, per 621."""
 

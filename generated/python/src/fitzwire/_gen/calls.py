@@ -212,6 +212,9 @@ def show_stream_consumer_info(r: StreamConsumerInfo) -> Any:
         "unfinished": str(r.unfinished),
         "lag": str(r.lag),
         "removed": str(r.removed),
+        "passed_streams": None if r.passed_streams is None else str(r.passed_streams),
+        "passed_offsets": None if r.passed_offsets is None else str(r.passed_offsets),
+        "furthest_passed": None if r.furthest_passed is None else r.furthest_passed,
     }
 
 

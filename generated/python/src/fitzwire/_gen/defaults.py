@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0xCDFE84273E2B626F
+SPEC_FINGERPRINT: Final = 0xDDAB7486BA1BAD9D
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -61,7 +61,7 @@ class StreamConsumerState(IntEnum):
     WINDOW_FULL = 1
     """Its queue has as many unfinished jobs or bytes as its window allows."""
     QUEUE_FULL = 2
-    """Its queue, its family's quota or the disk is full."""
+    """The disk is full, or its queue or its family's quota is and leaves it only a small window."""
     CORRUPT = 3
     """The next record cannot be read. Seek past it."""
 
@@ -2190,13 +2190,21 @@ class StreamConsumerInfoReply:
     position: int
     """The first offset of the selector's scope that it has not examined."""
     unread: int
-    """Offsets that it has not examined. This is an upper bound of its records, because some may not match."""
+    """Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    match.
+    """
     unfinished: int
     """Unfinished jobs of its queue."""
     lag: int
     """The sum of unread and unfinished."""
     removed: int
     """Offsets that retention or deletion removed before it read them."""
+    passed_streams: int | None = None
+    """Streams that have their share of the window, so that it passes their records and catches up later."""
+    passed_offsets: int | None = None
+    """The part of unread that belongs to those streams."""
+    furthest_passed: str | None = None
+    """The route of the stream with the most passed offsets; at most route_bytes_max bytes."""
 
 
 def write_stream_consumer_info_reply(w: Writer, v: StreamConsumerInfoReply) -> None:
@@ -2217,6 +2225,19 @@ def write_stream_consumer_info_reply(w: Writer, v: StreamConsumerInfoReply) -> N
     w.field("unfinished", "").u64(v.unfinished)
     w.field("lag", "").u64(v.lag)
     w.field("removed", "").u64(v.removed)
+    if v.passed_streams is not None:
+        w.flag(True)
+        w.field("passed_streams", "").u32(v.passed_streams)
+    elif v.passed_offsets is not None or v.furthest_passed is not None:
+        w.flag(False)
+    if v.passed_offsets is not None:
+        w.flag(True)
+        w.field("passed_offsets", "").u64(v.passed_offsets)
+    elif v.furthest_passed is not None:
+        w.flag(False)
+    if v.furthest_passed is not None:
+        w.flag(True)
+        w.field("furthest_passed", "route_bytes_max").text(v.furthest_passed, ROUTE_BYTES_MAX)
 
 
 def read_stream_consumer_info_reply(r: Reader) -> StreamConsumerInfoReply:
@@ -2233,6 +2254,9 @@ def read_stream_consumer_info_reply(r: Reader) -> StreamConsumerInfoReply:
     _unfinished = r.u64()
     _lag = r.u64()
     _removed = r.u64()
+    _passed_streams = r.u32() if r.more and r.flag() else None
+    _passed_offsets = r.u64() if r.more and r.flag() else None
+    _furthest_passed = r.text(ROUTE_BYTES_MAX) if r.more and r.flag() else None
     return StreamConsumerInfoReply(
         selector=_selector,
         order=_order,
@@ -2246,6 +2270,9 @@ def read_stream_consumer_info_reply(r: Reader) -> StreamConsumerInfoReply:
         unfinished=_unfinished,
         lag=_lag,
         removed=_removed,
+        passed_streams=_passed_streams,
+        passed_offsets=_passed_offsets,
+        furthest_passed=_furthest_passed,
     )
 
 

@@ -87,7 +87,7 @@ StreamConsumerState: TypeAlias = Literal["reading", "window_full", "queue_full",
 """Whether a consumer reads, or why it has stopped.
 reading: It makes a job of each new record.
 window_full: Its queue has as many unfinished jobs or bytes as its window allows.
-queue_full: Its queue, its family's quota or the disk is full.
+queue_full: The disk is full, or its queue or its family's quota is and leaves it only a small window.
 corrupt: The next record cannot be read. Seek past it.
 """
 
@@ -113,13 +113,23 @@ class StreamConsumerInfo:
     position: int
     """The first offset of the selector's scope that it has not examined."""
     unread: int
-    """Offsets that it has not examined. This is an upper bound of its records, because some may not match."""
+    """Offsets that it has not examined, or has passed. This is an upper bound of its records, because some may not
+    match.
+    """
     unfinished: int
     """Unfinished jobs of its queue."""
     lag: int
     """The sum of unread and unfinished."""
     removed: int
     """Offsets that retention or deletion removed before it read them."""
+    passed_streams: int | None
+    """Streams that have their share of the window, so that it passes their records and catches up later. The broker may
+    leave it unset.
+    """
+    passed_offsets: int | None
+    """The part of unread that belongs to those streams. The broker may leave it unset."""
+    furthest_passed: str | None
+    """The route of the stream with the most passed offsets. The broker may leave it unset."""
 
 
 def decode_stream_consumer_info(r: WireStreamConsumerInfoReply) -> StreamConsumerInfo:
@@ -136,6 +146,9 @@ def decode_stream_consumer_info(r: WireStreamConsumerInfoReply) -> StreamConsume
         unfinished=r.unfinished,
         lag=r.lag,
         removed=r.removed,
+        passed_streams=r.passed_streams,
+        passed_offsets=r.passed_offsets,
+        furthest_passed=r.furthest_passed,
     )
 
 

@@ -854,6 +854,18 @@ func _showStreamConsumerInfo(r fitz.StreamConsumerInfo) any {
 	out["unfinished"] = fmt.Sprint(r.Unfinished)
 	out["lag"] = fmt.Sprint(r.Lag)
 	out["removed"] = fmt.Sprint(r.Removed)
+	out["passed_streams"] = nil
+	if r.PassedStreams != nil {
+		out["passed_streams"] = fmt.Sprint((*r.PassedStreams))
+	}
+	out["passed_offsets"] = nil
+	if r.PassedOffsets != nil {
+		out["passed_offsets"] = fmt.Sprint((*r.PassedOffsets))
+	}
+	out["furthest_passed"] = nil
+	if r.FurthestPassed != nil {
+		out["furthest_passed"] = (*r.FurthestPassed)
+	}
 	return out
 }
 
