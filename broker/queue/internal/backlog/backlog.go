@@ -59,7 +59,7 @@ type Backlog struct {
 	turns     uint64    // jobs that were unblocked so far
 	readied   []*Queue  // in which jobs have become ready in this step
 	emptied   list.List // of the *Queue whose idle time has begun, the earliest first
-	replaced  *Job      // during DropReplaced
+	vacating  *Job      // the job of DropReplaced, while that runs
 
 	holders     map[uint64]*Holder
 	progress    map[*Job]string // of reservations

@@ -111,9 +111,9 @@ func (b *Backlog) Rearrange(row *rows.Job, overwritten *Job) {
 // DropReplaced forgets a job whose replacement is durable. Its group has not had its turn, so a job
 // that this unblocks inherits the position. Otherwise two busy keys would starve their group.
 func (b *Backlog) DropReplaced(j *Job) {
-	b.replaced = j
+	b.vacating = j
 	b.Move(j, Gone)
-	b.replaced = nil
+	b.vacating = nil
 }
 
 // inTurn returns the details of a job that another one has unblocked. It goes last, so that groups take
@@ -122,9 +122,9 @@ func (b *Backlog) inTurn(j *Job) *rows.Details {
 	switch {
 	case b.Env.Mirror:
 		return j.Details
-	case b.replaced != nil:
+	case b.vacating != nil:
 		d, x := *j.Details, *j.Extras()
-		d.Position, x.Turn = cmp.Or(b.replaced.Position, b.replaced.ID), b.replaced.Extras().Turn
+		d.Position, x.Turn = cmp.Or(b.vacating.Position, b.vacating.ID), b.vacating.Extras().Turn
 		d.SetExtras(x)
 		return &d
 	}
