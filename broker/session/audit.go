@@ -32,7 +32,7 @@ var connectorWrite = wire.Audit{Event: string(audit.Definition), Operation: "con
 // auditAuthorized records that the session is about to define, change or remove a connector, which runs on with
 // another identity (A-78).
 func (s *Session) auditAuthorized(level wire.AccessLevel, r pattern.Route) {
-	if s.Audits() && level == wire.AccessWrite && r.Text() == connectors.Definitions {
+	if s.Audits() && level == wire.AccessWrite && r.Canonical() == connectors.Definitions {
 		s.AuditRequest(connectorWrite, connectors.Definitions)
 	}
 }

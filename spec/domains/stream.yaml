@@ -652,7 +652,14 @@ operations:
     message: 621
     doc: "Wait until a consumer is deleted, and create it again if the broker has other data."
     needs: consumer_watch
-    access: {level: read, on: selector, as: contained}
+    access:
+      level: read
+      on: selector
+      as: contained
+      also:
+        - {level: consume, scheme: queue, of: the queue}
+        - {level: send, scheme: queue, of: the queue, unless: existing}
+    audit: {event: definition, when: if it creates the consumer}
     method:
       returns: receipt
       doc: >-

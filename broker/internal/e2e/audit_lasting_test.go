@@ -39,6 +39,8 @@ func TestAuditNamesWhatRemovesDataOrOutlivesItsMaker(t *testing.T) {
 	consumer := &wire.StreamCreateConsumerRequest{Queue: q, Selector: "stream://r/hr/*"}
 	ask(wire.TypeStreamCreateConsumer, consumer, "definition stream.create_consumer route="+q+" selector=stream://r/hr/*")
 	ask(wire.TypeStreamCreateConsumer, consumer)
+	ask(wire.TypeStreamWatchConsumer, &wire.StreamWatchConsumerRequest{Queue: q + "w", Selector: "stream://r/hr/*"},
+		"definition stream.watch_consumer route="+q+"w selector=stream://r/hr/*")
 	ask(wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{Route: cron, Cron: "@daily", Payload: []byte(key)},
 		"definition schedule.create route="+cron+" cron=@daily")
 	ask(wire.TypeScheduleDefine, &wire.ScheduleDefineRequest{Route: cron, Cron: "@hourly", Payload: []byte(key),
@@ -68,7 +70,8 @@ func TestAuditNamesWhatRemovesDataOrOutlivesItsMaker(t *testing.T) {
 		{Kind: wire.CommitPartKindPut, Put: wire.CommitPartPut{Route: connectors.Definitions, Key: []byte(key)}}}},
 		"deletion commit.apply route="+q+" settings=Replace=true", "definition connector.write route="+connectors.Definitions)
 	ask(wire.TypeKVRead, &wire.KVReadRequest{Route: connectors.Definitions, Key: []byte(key)})
-	ask(wire.TypeKVWrite, &wire.KVWriteRequest{Route: connectors.Definitions, Key: []byte(key), Verb: wire.KVVerbRemove},
+	schemeless := strings.TrimPrefix(connectors.Definitions, "kv://")
+	ask(wire.TypeKVWrite, &wire.KVWriteRequest{Route: schemeless, Key: []byte(key), Verb: wire.KVVerbRemove},
 		"definition connector.write route="+connectors.Definitions)
 	ask(wire.TypeKVWrite, &wire.KVWriteRequest{Route: "kv://r/a/k", Key: []byte(key), Verb: wire.KVVerbRemove})
 

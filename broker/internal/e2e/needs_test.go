@@ -65,8 +65,11 @@ func casesOfHandlers(t *testing.T) map[wire.MessageType][]checkedCase {
 	create, remove := &wire.StreamCreateConsumerRequest{Queue: q, Selector: s}, &wire.StreamDeleteConsumerRequest{Queue: q}
 	prepare = rawclient.Encode(t, wire.TypeStreamDeleteConsumer, remove)
 	add(wire.TypeStreamCreateConsumer, create, "", s, q)
+	watch := &wire.StreamWatchConsumerRequest{Queue: q, Selector: s}
+	add(wire.TypeStreamWatchConsumer, watch, "", s, q)
 	prepare = rawclient.Encode(t, wire.TypeStreamCreateConsumer, create)
 	add(wire.TypeStreamCreateConsumer, create, "existing", s, q)
+	add(wire.TypeStreamWatchConsumer, watch, "existing", s, q)
 	add(wire.TypeStreamUpdateConsumer, &wire.StreamUpdateConsumerRequest{Queue: q, Selector: s}, "", s, q)
 	add(wire.TypeStreamSeekConsumer, &wire.StreamSeekConsumerRequest{Queue: q}, "", q, s)
 	add(wire.TypeStreamDeleteConsumer, remove, "", q)

@@ -453,7 +453,9 @@ var Actions = []Action{
 	{TypeStreamSetRetention, []string{"stream.set_retention"}, []Need{
 		{"stream", AccessAll, "the route", false, false, "", ""}}},
 	{TypeStreamWatchConsumer, []string{"stream.watch_consumer"}, []Need{
-		{"stream", AccessRead, "the selector", false, false, "", ""}}},
+		{"stream", AccessRead, "the selector", false, false, "", ""},
+		{"queue", AccessConsume, "the queue", false, false, "", ""},
+		{"queue", AccessSend, "the queue", false, false, "", "existing"}}},
 	{TypeScheduleCreate, []string{"schedule.create"}, []Need{
 		{"schedule", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeScheduleCancel, []string{"schedule.cancel"}, []Need{
@@ -515,6 +517,7 @@ var Audits = map[MessageType]Audit{
 	TypeStreamSeekConsumer:   {"policy_change", "stream.seek_consumer", false},
 	TypeStreamDeleteConsumer: {"deletion", "stream.delete_consumer", false},
 	TypeStreamSetRetention:   {"policy_change", "stream.set_retention", false},
+	TypeStreamWatchConsumer:  {"definition", "stream.watch_consumer", false},
 	TypeScheduleCreate:       {"definition", "schedule.create", false},
 	TypeScheduleCancel:       {"deletion", "schedule.cancel", false},
 	TypeScheduleCreateBatch:  {"definition", "schedule.create_many", false},

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0xddab7486ba1bad9dn;
+export const specFingerprint = 0x9ba8bd138bd38b4fn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

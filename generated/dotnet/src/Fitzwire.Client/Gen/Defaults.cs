@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0xddab7486ba1bad9d;
+    public const ulong SpecFingerprint = 0x9ba8bd138bd38b4f;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
