@@ -4044,6 +4044,42 @@
     put: |-
       if f.waiters.await(j) && !fault("queue.wait-misses-death") {
 
+- id: queue.ending-of-another-queue
+  side: broker
+  breaks: [Q-78]
+  what: answers a WAIT with the ending of another queue's job
+  killed_by: [CONTROL-WAIT]
+  edits:
+  - file: broker/queue/internal/history/endings.go
+    find: |-
+      e.queue == digest(path) {
+    put: |-
+      (e.queue == digest(path) || fault("queue.ending-of-another-queue")) {
+
+- id: queue.holder-not-recalled
+  side: broker
+  breaks: [Q-79]
+  what: does not tell the holder of a cancelled job
+  killed_by: [CONTROL-RECALL]
+  edits:
+  - file: broker/queue/endings.go
+    find: |-
+      w.Session.Wants(wire.CapJobEndings) {
+    put: |-
+      w.Session.Wants(wire.CapJobEndings) && !fault("queue.holder-not-recalled") {
+
+- id: queue.late-completion-unrecorded
+  side: broker
+  breaks: [Q-80]
+  what: leaves the record cancelled after the handler has completed the job
+  killed_by: [CONTROL-RECALL]
+  edits:
+  - file: broker/queue/endings.go
+    find: |-
+      if !amends || c.Rejected
+    put: |-
+      if !amends || fault("queue.late-completion-unrecorded") || c.Rejected
+
 - id: queue.progress-from-anyone
   side: broker
   breaks: [Q-73]

@@ -13,6 +13,7 @@ small_bodies: "it tests results and options, whatever the body"
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - connect: c1
+  - drop: {link: c1, dir: down, message: queue.recall, times: 0} # so the handler learns of it from its KEEP
   - {do: method.call, on: c1, args: {method: queue.send, values: {route: $R, body: a, group: g}}, save: {a: values}}
   - {do: method.call, on: c1, args: {method: queue.send, values: {route: $R, body: b, group: g}}, save: {b: values}}
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R, concurrency: 2, reservation_ms: 3000}}

@@ -238,7 +238,6 @@ async def test_a_handler_whose_job_is_cancelled_lets_its_group_continue(broker: 
         async with client.queue.consume(queue, handle, concurrency=2):
             first = await begun.get()
             await client.queue.cancel(queue, first, force=True)
-            faults.clock.advance(1)  # to the first renewal
             assert await begun.get() == first + 1
         outcomes = [one.outcome for request in faults.tap.requests(QUEUE_SETTLE) for one in request.settlements]
         assert outcomes == [QueueOutcome.RELEASE, QueueOutcome.COMPLETE]

@@ -198,7 +198,8 @@ func TestGetAndWaitFollowAJob(t *testing.T) {
 	}
 	s.ok("queue receive queue://r/a/k", "")
 	s.record("get", "3", exitFailure, "unknown")
-	s.record("wait", "3", exitFailure, "unknown")
+	s.record("wait", "3", exitOK, "completed")
+	s.record("wait", "99", exitFailure, "unknown")
 
 	s.ok("queue send queue://r/a/k --lines", "a\nb\n")
 	if err := s.hold().Progress(t.Context(), "half\x1b"); err != nil {
