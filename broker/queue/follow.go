@@ -100,7 +100,7 @@ func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.
 // predatesData reports whether an id that a client has known for so long comes from an earlier
 // lifetime of a broker with memory storage, and so names another job or none.
 func (d *Domain) predatesData(knownMs uint64, now clock.Instant) bool {
-	return d.Store.Volatile() && knownMs > uint64(peer.WithDrift(now.Sub(d.started)).Milliseconds())
+	return d.Store.Volatile() && !d.Store.Replicated() && knownMs > uint64(peer.WithDrift(now.Sub(d.started)).Milliseconds())
 }
 
 // waiters are the parked WAIT requests of a family.
