@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -79,4 +80,26 @@ func TestTokenOfAFileIsRenewedAndFollowed(t *testing.T) {
 	h.write(h.server.CredentialFile, "Key Value\ntoken one-that-is-secret")
 	h.pass(time.Minute)
 	h.expectFailure("must contain one word")
+}
+
+// The steps are those of the manual: the file gets the new credential, and the store then destroys the old one with its tokens.
+func TestCredentialRotatesWithoutAFailedRound(t *testing.T) {
+	const next = "next-credential-that-is-secret"
+	for _, auth := range []string{AuthToken, AuthAppRole} {
+		t.Run(auth, func(t *testing.T) {
+			h := newHarness(t, auth, secretReference, certReference)
+			h.pass(time.Minute)
+			token := &vaulttest.Token{Expires: h.clock.Wall().Add(time.Hour), Last: h.clock.Wall().Add(24 * time.Hour)}
+			h.server.With(func(s *state) { s.Tokens[next] = token })
+			h.write(h.server.CredentialFile, next)
+			h.pass(time.Minute)
+			h.server.With(func(s *state) { s.Credential, s.Tokens = next, map[string]*vaulttest.Token{next: token} })
+			h.put(vaulttest.Object{"hmac": "next"})
+			h.pass(2 * time.Minute)
+			h.expectContent(secretReference, "next")
+			if log := h.log.String(); strings.Contains(log, "WARN") {
+				t.Error(log)
+			}
+		})
+	}
 }

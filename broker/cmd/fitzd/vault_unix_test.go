@@ -311,3 +311,14 @@ func TestNodesGetTheirCertificatesFromTheSecretStore(t *testing.T) {
 		p.awaitPage(settings.AdminPathMetrics, `fitz_vault_failing{source="vault://pki/issuers"} 1`)
 	}
 }
+
+func TestNodeReportsItsRejectedCertificate(t *testing.T) {
+	t.Parallel()
+	store, flags := mockVault(t)
+	store.With(func(s *vaulttest.State) { s.NotAfter = time.Now().Add(time.Hour) })
+	p := serve(t, fault{}, filepath.Join(t.TempDir(), "data"), append(flags, nodeList(t), "--node", "a",
+		"--cluster-tls-cert", "vault://pki/sign/node", "--cluster-tls-ca", "vault://pki/issuers")...)
+	p.awaitPage(settings.AdminPathMetrics, `fitz_reload_rejected{kind="certificate"} 0`)
+	store.With(func(s *vaulttest.State) { s.Issuers["first"]["certificate"] = "no PEM" })
+	p.awaitPage(settings.AdminPathMetrics, `fitz_reload_rejected{kind="certificate"} 1`)
+}

@@ -34,6 +34,7 @@ func TestFamilyMovesThroughAFileAndAPipe(t *testing.T) {
 		step{line: line + name, code: exitFailure, message: "--age-identity-file"},
 		step{line: line + fileWith(t, plain[:len(plain)-1]), code: exitFailure, message: "nothing was imported"},
 		step{line: line + "-", input: strings.Replace(plain, "blue", "glue", 1), code: exitFailure, message: "corrupt"},
+		step{line: line + "-" + key, input: plain[:len(plain)-1], code: exitFailure, message: "is not encrypted"},
 		step{line: line + "-" + key, input: string(encrypted[:len(encrypted)-1]), code: exitFailure, message: "nothing was imported"},
 		step{line: line + name + key, out: "family 1 is imported and serving\n"},
 		step{line: line + "-", input: plain + strings.Repeat("x", 16<<20), code: exitFailure, message: "not empty"},

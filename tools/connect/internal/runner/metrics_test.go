@@ -6,11 +6,13 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/config"
 )
 
 func TestInvalidSeriesFailsNoScrape(t *testing.T) {
 	var log strings.Builder
-	r := &Runner{Log: slog.New(slog.NewTextHandler(&log, nil))}
+	r := &Runner{File: &config.Runner{}, Log: slog.New(slog.NewTextHandler(&log, nil))}
 	r.track("valid", &report{})
 	r.track("\xff", &report{})
 	answer := httptest.NewRecorder()

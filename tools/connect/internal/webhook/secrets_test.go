@@ -52,6 +52,12 @@ func TestRunnerReloadsASecretAndSurvivesSIGHUP(t *testing.T) {
 		return strings.Contains(runner.Log(), "the previous content stays in service")
 	})
 	h.expect(http.StatusAccepted, "still", rotated)
+	answer, err := direct.Get("http://" + h.Metrics + "/metrics")
+	kindtest.Check(t, err)
+	defer answer.Body.Close()
+	if metrics, _ := io.ReadAll(answer.Body); !strings.Contains(string(metrics), `fitz_connect_reload_rejected{endpoint="e"} 1`) {
+		t.Errorf("%s", metrics)
+	}
 	if log := runner.Log(); !strings.Contains(log, "endpoint=e") || !strings.Contains(log, "at least 16 bytes") || strings.Contains(log, next) {
 		t.Error(log)
 	}
