@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +34,7 @@ func (l *load) startEvents() {
 	})
 }
 
-// auditEvents checks that each stored record has made exactly one job, in order (S-92).
+// auditEvents checks that each stored record has made exactly one job, in its stream's order (S-92).
 func (l *load) auditEvents() {
 	c := l.connect("event auditor", l.awaitLeader())
 	for waited := 0; ; waited++ {
@@ -57,6 +58,11 @@ func (l *load) auditEvents() {
 		l.must(err)
 		jobs = append(jobs, fmt.Sprintf("%s@%s=%s", m.Headers["fitz-stream"], m.Headers["fitz-offset"], m.Body))
 	}
+	byStream := func(a, b string) int { // a passed stream falls behind the others (S-98)
+		return strings.Compare(a[:strings.Index(a, "@")], b[:strings.Index(b, "@")])
+	}
+	slices.SortStableFunc(records, byStream)
+	slices.SortStableFunc(jobs, byStream)
 	if len(records) == 0 || !slices.Equal(jobs, records) {
 		l.Errorf("the records %q have made the jobs %q", records, jobs)
 	}

@@ -93,10 +93,10 @@ func (c *consumerInfoCmd) Run(a *app) error {
 		f.add("unfinished", info.Unfinished)
 		f.add("lag", info.Lag)
 		f.add("removed", info.Removed)
-		if info.PassedStreams > 0 {
-			f.add("passed_streams", info.PassedStreams)
-			f.add("passed_offsets", info.PassedOffsets)
-			f.add("furthest_passed", info.FurthestPassed)
+		if info.PassedStreams != nil && info.PassedOffsets != nil && info.FurthestPassed != nil {
+			f.add("passed_streams", *info.PassedStreams)
+			f.add("passed_offsets", *info.PassedOffsets)
+			f.add("furthest_passed", *info.FurthestPassed)
 		}
 		return f.print(a)
 	})
