@@ -516,7 +516,7 @@ clauses:
   Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
-  Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {scenario: queue/QUEUE-INDEX}]}
+  Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
   Q-40: {proof: [{test: broker/queue TestOptionsOutlastARestart}, {test: broker/queue TestInvalidOptionsStoreNothing}, {scenario: queue/QUEUE-OPTIONS}]}
   Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
   Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}

@@ -249,7 +249,7 @@ func TestGroupsAndKeysCountForTheIndex(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.controlling()
 	s.send(entry{})
-	room := bounds.QueueOverhead + 4*len(jobs) + 4*bounds.QueueMessageOverhead + 2
+	room := bounds.QueueOverhead + 4*len(jobs) + 2*bounds.QueueMessageOverhead + 128 + 2*(320+1)
 	equal(t, w.Limits.Set("queue_index_bytes_max", int64(room)), nil)
 	e := grouped("a")[0]
 	e.Unique, e.HasUnique = "kk", true

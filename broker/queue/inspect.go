@@ -43,9 +43,10 @@ func (d *Domain) Usage(number uint32, use domain.Use) {
 		}
 		use(name, used, limit)
 	}
+	var index int64
 	d.Look(number, func(f *family) {
 		use("queues_per_family_max", int64(f.jobs.Queues().Len()), d.Limits.QueuesPerFamilyMax)
-		useBytes("queue_index_bytes_max", f.indexBytes(), d.Limits.QueueIndexBytesMax)
+		index = f.indexBytes()
 		ordinary, long := f.idempotency.Counts()
 		use("queue_keys_max", ordinary, d.Limits.QueueKeysMax)
 		use("queue_long_keys_max", long, d.Limits.QueueLongKeysMax)
@@ -53,7 +54,14 @@ func (d *Domain) Usage(number uint32, use domain.Use) {
 		f.Registrations.Usage(use)
 	})
 	var depth, bytes int64
-	eachQueue(d, number, func(q *backlog.Queue) { depth, bytes = max(depth, q.Depth()), max(bytes, q.Stats().Bytes) })
+	visitQueues(d, number, func(f *family, q *backlog.Queue) (workers int) {
+		depth, bytes = max(depth, q.Depth()), max(bytes, q.Stats().Bytes)
+		if crowdsOut(f, q.Route.Path(), bounds.QueueOverhead) { // which covers any one job
+			index = max(index, d.Limits.QueueIndexBytesMax)
+		}
+		return 0
+	})
+	useBytes("queue_index_bytes_max", index, d.Limits.QueueIndexBytesMax)
 	use("queue_depth_max", depth, d.Limits.QueueDepthMax)
 	useBytes("queue_bytes_max", bytes, d.Limits.QueueBytesMax)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -137,8 +138,31 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 		return full("queue_bytes_max", "queue", deadLetters)
 	case exceeds(f.indexBytes(), g.index, f.Limits.QueueIndexBytesMax):
 		return full("queue_index_bytes_max", "family", f.jobs.Totals().Jobs[backlog.Dead])
+	case g.index > 0 && crowdsOut(f, r.Path(), g.index):
+		rejection := full("queue_index_bytes_max", "queue", deadLetters)
+		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
+		return rejection
 	}
 	return nil
+}
+
+// indexShare is how many times the free part of its family's index a queue may take. So a single
+// queue gets 15/16 of it, the largest queue is rejected first, and each leaves room for the next.
+const indexShare = 15
+
+// crowdsOut reports whether a queue would take more than its share of the index with so many more
+// bytes. A small queue never does, because what it leaves could not hold another queue.
+func crowdsOut(f *family, path string, added int64) bool {
+	used := f.indexBytes() + added
+	free := f.Limits.QueueIndexBytesMax - used
+	if used/indexShare <= free { // the usual case, which needs no look-up
+		return false
+	}
+	own := f.idempotency.BytesOf(path) + added
+	if q := f.jobs.Queue(path); q != nil {
+		own += q.Stats().IndexBytes
+	}
+	return own/indexShare > max(free, bounds.QueueOverhead)
 }
 
 // full points to the dead letters of a full queue or family, because no worker frees their room.

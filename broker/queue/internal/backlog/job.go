@@ -76,19 +76,6 @@ func (j *Job) Charge() int64 {
 	return int64(j.Size) + int64(j.HeaderBytes) + bounds.QueueMessageOverhead
 }
 
-// IndexCharge returns what a job counts for queue_index_bytes_max. Each of its chains may be its own.
-func IndexCharge(d *rows.Details) int64 {
-	charge := int64(bounds.QueueMessageOverhead)
-	if d.Chained() {
-		for _, name := range [...]string{d.Extras().Group, d.Extras().Unique} {
-			if name != "" {
-				charge += bounds.QueueMessageOverhead + int64(len(name))
-			}
-		}
-	}
-	return charge
-}
-
 // AttemptLimit returns the attempt whose failure makes the job a dead letter, or 0 if there is none.
 func (j *Job) AttemptLimit() uint32 {
 	return outcome.AttemptLimit(j.Details, j.Queue.Policy(), j.Queue.backlog.Env.Limits)

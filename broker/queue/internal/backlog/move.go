@@ -15,7 +15,7 @@ func (q *Queue) insert(j *Job) {
 	q.stats.Jobs[Storing]++
 	q.stats.Bytes += j.Charge()
 	q.backlog.totals.Jobs[Storing]++
-	q.backlog.totals.Bytes += IndexCharge(j.Details)
+	q.chargeIndex(IndexCharge(j.Details))
 	q.takeUniqueKey(j) // which a loaded dead letter or stub releases at once
 }
 
@@ -103,6 +103,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	case Dead:
 		q.dead.Delete(j.ID)
 		q.stats.DeadBytes -= j.Charge()
+		q.chargeIndex(-deadCharge(j.Details))
 	case Reserved, Stub:
 		b.detach(j)
 		j.setKept(j.kept && to == Stub)
@@ -111,7 +112,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)
 		q.stats.Bytes -= j.Charge()
 		q.stats.Removed++
-		b.totals.Bytes -= IndexCharge(j.Details)
+		q.chargeIndex(-IndexCharge(j.Details))
 	}
 	q.stats.Jobs[j.state]--
 	b.totals.Jobs[j.state]--
@@ -134,6 +135,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	case Dead:
 		q.dead.Set(j.ID, j)
 		q.stats.DeadBytes += j.Charge()
+		q.chargeIndex(deadCharge(d))
 		b.timeDeadLetter(j)
 		delete(b.unconfirmed, j)
 	case Delayed:

@@ -24,6 +24,7 @@ func (c *Census) Inflight() uint64 { return c[Reserved] + c[Settling] + c[Comple
 type Stats struct {
 	Jobs             Census
 	Bytes, DeadBytes int64  // of all jobs for queue_bytes_max, and of the dead letters among them
+	IndexBytes       int64  // of all jobs for queue_index_bytes_max
 	Sent, Removed    uint64 // jobs so far, for rates
 	Failures         uint64 // attempts that have failed since the last completion
 }

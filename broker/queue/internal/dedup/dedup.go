@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,7 +51,7 @@ type fullName struct{ path, name string }
 func (n fullName) charge() int64 { return bounds.QueueMessageOverhead + int64(len(n.path)+len(n.name)) }
 
 // duplicateCharge is what each duplicate in a key's receipt counts for queue_index_bytes_max.
-const duplicateCharge = 16
+const duplicateCharge = 24
 
 // Key is a remembered idempotency key. When its timer fires, the wheel's owner calls Keys.Expire.
 type Key struct {
@@ -81,6 +82,7 @@ type Keys struct {
 	byName          map[fullName]*Key
 	duplicates      map[*Key][]wire.QueueDuplicate // of the few receipts that have any
 	bytes           int64
+	bytesByPath     map[string]int64
 	long, longBytes int64
 	loadedPath      string // which consecutive rows of a queue share
 }
@@ -89,7 +91,7 @@ type Keys struct {
 func New(family uint32, limits *bounds.Limits, wheel *timer.Wheel) *Keys {
 	return &Keys{
 		Limits: limits, family: family, wheel: wheel,
-		byName: map[fullName]*Key{}, duplicates: map[*Key][]wire.QueueDuplicate{},
+		byName: map[fullName]*Key{}, duplicates: map[*Key][]wire.QueueDuplicate{}, bytesByPath: map[string]int64{},
 	}
 }
 
@@ -98,6 +100,9 @@ func (x *Keys) Counts() (ordinary, long int64) { return int64(len(x.byName)) - x
 
 // Bytes returns what the keys count for queue_index_bytes_max.
 func (x *Keys) Bytes() int64 { return x.bytes }
+
+// BytesOf returns the part of Bytes that belongs to one queue.
+func (x *Keys) BytesOf(path string) int64 { return x.bytesByPath[path] }
 
 // Verdict is the result of Check. A request that is neither rejected nor resent is new.
 type Verdict struct {
@@ -184,7 +189,7 @@ func (x *Keys) lifetime(row rows.Idempotency) time.Duration {
 }
 
 func (x *Keys) remember(name fullName, row rows.Idempotency, until clock.Instant) {
-	k := x.byName[name]
+	k, before := x.byName[name], x.bytes
 	if k == nil {
 		k = &Key{fullName: name}
 		x.byName[name] = k
@@ -194,9 +199,10 @@ func (x *Keys) remember(name fullName, row rows.Idempotency, until clock.Instant
 	}
 	k.sequence, k.firstID, k.lifetimeSecs = row.Sequence, row.FirstID, row.LifetimeSecs
 	if len(row.Duplicates) > 0 {
-		x.duplicates[k] = row.Duplicates
+		x.duplicates[k] = slices.Clone(row.Duplicates) // without spare capacity
 	}
 	x.count(k, 1)
+	x.attribute(k.path, x.bytes-before)
 	x.wheel.Set(k, until)
 }
 
@@ -209,12 +215,25 @@ func (x *Keys) count(k *Key, n int64) {
 	}
 }
 
+// attribute adds a change of the total to a queue's part. A key's next sequence changes nothing.
+func (x *Keys) attribute(path string, bytes int64) {
+	if bytes == 0 {
+		return
+	}
+	x.bytesByPath[path] += bytes
+	if x.bytesByPath[path] == 0 {
+		delete(x.bytesByPath, path)
+	}
+}
+
 // Forget removes a key from memory and returns it, or nil if it is unknown.
 func (x *Keys) Forget(path, name string) *Key {
 	k := x.byName[fullName{path, name}]
 	if k != nil {
 		x.wheel.Remove(k)
+		before := x.bytes
 		x.count(k, -1)
+		x.attribute(k.path, x.bytes-before)
 		delete(x.byName, k.fullName)
 		delete(x.duplicates, k)
 	}

@@ -1,0 +1,44 @@
+package backlog
+
+import (
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// What a job counts for queue_index_bytes_max beyond queue_message_overhead.
+// TestChargesOfJobsMatchTheHeap compares the charges with the heap.
+const (
+	extrasCharge = 128 // for rows.Extras
+	chainCharge  = 320 // for a chain and its map entry, without its name
+)
+
+// IndexCharge returns what a job that is not dead counts for queue_index_bytes_max. Each of its
+// chains may be its own.
+func IndexCharge(d *rows.Details) int64 {
+	if !hasOwnExtras(d) {
+		return bounds.QueueMessageOverhead
+	}
+	charge := int64(bounds.QueueMessageOverhead + extrasCharge)
+	for _, name := range [...]string{d.Extras().Group, d.Extras().Unique} {
+		if name != "" {
+			charge += chainCharge + int64(len(name))
+		}
+	}
+	return charge
+}
+
+// hasOwnExtras reports whether a job has extras from its sending on.
+func hasOwnExtras(d *rows.Details) bool { return d.Chained() || d.Extras().HasKeep }
+
+// deadCharge returns what a dead letter counts on top of IndexCharge, for its time of death.
+func deadCharge(d *rows.Details) int64 {
+	if hasOwnExtras(d) {
+		return 0
+	}
+	return extrasCharge
+}
+
+func (q *Queue) chargeIndex(bytes int64) {
+	q.stats.IndexBytes += bytes
+	q.backlog.totals.Bytes += bytes
+}
