@@ -122,14 +122,14 @@ func TestChargesOfKeysAndQueuesMatchTheHeap(t *testing.T) {
 	const n = 1000
 	for _, duplicates := range []int{0, 1, 33} {
 		t.Run(fmt.Sprint("idempotency key with duplicates ", duplicates), func(t *testing.T) {
-			compareWithHeap(t, n, 3, func(w world, s session) {
+			compareWithHeap(t, measuredJobs, 3, func(_ world, s session) {
 				entries := make([]entry, max(duplicates, 1))
 				for i := range duplicates {
 					ownKey(&entries[i], 0)
 				}
-				w.many(n, func(i int) *request {
-					return s.Send(wire.TypeQueueEnqueueBatch, batchOf(fmt.Sprintf("%033d", i), 0, entries...))
-				})
+				for i := range measuredJobs { // one at a time, so that the store's buffers do not grow
+					s.sendBatch(batchOf(fmt.Sprintf("%033d", i), 0, entries...))
+				}
 			})
 		})
 	}
@@ -154,15 +154,16 @@ func TestChargesOfKeysAndQueuesMatchTheHeap(t *testing.T) {
 		})
 	})
 	t.Run("records of a queue that has gone", func(t *testing.T) {
-		compareWithHeap(t, n, 3, func(w world, s session) {
-			for i := range n {
+		compareWithHeap(t, measuredJobs, 4, func(w world, s session) {
+			w.Limits.QueueIdleSecs = 1
+			for i := range measuredJobs {
 				batch := batchOf("", 0, entry{})
 				batch.Route = numbered(i)
 				withRecord(&batch.Entries[0], i)
 				s.sendBatch(batch)
 				s.complete(s.reserve(batch.Route, 1, 0).messages()[0])
+				w.Advance(2 * time.Second)
 			}
-			w.Advance(time.Duration(w.Limits.QueueIdleSecs+1) * time.Second)
 		})
 	})
 }

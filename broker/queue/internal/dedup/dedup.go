@@ -50,8 +50,13 @@ type fullName struct{ path, name string }
 // charge returns what a key counts for queue_index_bytes_max.
 func (n fullName) charge() int64 { return bounds.QueueMessageOverhead + int64(len(n.path)+len(n.name)) }
 
-// duplicateCharge is what each duplicate in a key's receipt counts for queue_index_bytes_max.
-const duplicateCharge = 24
+// duplicatesCharge returns what the duplicates in a key's receipt count for queue_index_bytes_max.
+func duplicatesCharge(count int64) int64 {
+	if count == 0 {
+		return 0
+	}
+	return 96 + 20*count
+}
 
 // Key is a remembered idempotency key. When its timer fires, the wheel's owner calls Keys.Expire.
 type Key struct {
@@ -111,11 +116,17 @@ type Verdict struct {
 	Resent  bool
 	Receipt rows.Receipt // of the original, if that was the key's latest request
 
-	keyBytes, duplicateBytes int64
+	keyBytes  int64
+	remembers bool // the request's receipt
 }
 
 // Charge returns what a new request with so many duplicates will add to Bytes at most.
-func (v Verdict) Charge(duplicates int64) int64 { return v.keyBytes + duplicates*v.duplicateBytes }
+func (v Verdict) Charge(duplicates int64) int64 {
+	if !v.remembers {
+		return 0
+	}
+	return v.keyBytes + duplicatesCharge(duplicates)
+}
 
 // Check decides about a request with a key, and changes nothing.
 func (x *Keys) Check(path string, use Use, now clock.Instant) (v Verdict) {
@@ -133,7 +144,7 @@ func (x *Keys) Check(path string, use Use, now clock.Instant) (v Verdict) {
 			v.Receipt = rows.Receipt{FirstID: k.firstID, Duplicates: x.duplicates[k]}
 		}
 	default:
-		v.duplicateBytes = duplicateCharge
+		v.remembers = true
 		if v.Text = x.full(name, k, k.lifetimeAfter(use, now) > 0); v.Text != "" {
 			v.Code = wire.CodeQueueFull
 		} else if k == nil {
@@ -208,7 +219,7 @@ func (x *Keys) remember(name fullName, row rows.Idempotency, until clock.Instant
 
 // count adds a key to the totals n times.
 func (x *Keys) count(k *Key, n int64) {
-	x.bytes += n * (k.charge() + duplicateCharge*int64(len(x.duplicates[k])))
+	x.bytes += n * (k.charge() + duplicatesCharge(int64(len(x.duplicates[k]))))
 	if k.lifetimeSecs > 0 {
 		x.long += n
 		x.longBytes += n * k.charge()
