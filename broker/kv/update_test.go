@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -24,7 +25,8 @@ func (c client) expectFence(version uint64, want bool) {
 
 // K-64
 func TestHolderChangesItsValue(t *testing.T) {
-	w, c := start(t, nil)
+	w := storetest.New(t, storetest.Options{})
+	c := connect(t, w)
 	token := c.hold("k", 1)
 	x := c.watch("")
 	between, latest := c.set("k", "a", byHolder(1)), c.set("k", "b", byHolder(1))

@@ -75,7 +75,7 @@ func compareWithHeap(t *testing.T, items, slack int, fill func(w world, s sessio
 	used, charged := (heap()-heapBefore)/items, int(w.indexUse()-chargeBefore)/items
 	runtime.KeepAlive(s)
 	t.Logf("%d bytes of heap, %d charged", used, charged)
-	const noise = 32 << 10
+	const noise = 64 << 10 // mostly the buffers of the store
 	if used > charged+noise/items || charged > slack*used {
 		t.Error("the charge differs from the heap")
 	}
