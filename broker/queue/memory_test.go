@@ -31,7 +31,7 @@ func groupsOf(size, nameLength int) jobOption {
 
 func ownKey(e *entry, i int)     { e.Unique, e.HasUnique = fmt.Sprintf("%016d", i), true }
 func inAnHour(e *entry, _ int)   { e.Delay, e.HasDelay = 3600, true }
-func withRecord(e *entry, _ int) { e.KeepFinished, e.HasKeepFinished = 3_600_000, true }
+func withRecord(e *entry, _ int) { e.KeepFinished, e.HasKeepFinished = 86_400_000, true }
 func urgent(e *entry, i int)     { e.Priority, e.HasPriority = int32(1+i%5), true }
 func labelled(e *entry, _ int)   { *e = withHeaders("", "name", strings.Repeat("x", 300)) }
 

@@ -168,7 +168,9 @@ class Hold(Tenure[FitzError]):
             raise self.ending()
         claim = self.claim
         try:
-            await write_key(self.engine, wire.KvVerb.PUT, claim.route, claim.key, value, buffered=False, holder=claim.holder)
+            await write_key(
+                self.engine, wire.KvVerb.PUT, claim.route, claim.key, value, buffered=False, holder=claim.holder
+            )
         except FitzError as error:
             if error.code == "kv.hold_lost":
                 self._end(claim.named(error))
