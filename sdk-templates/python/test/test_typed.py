@@ -218,7 +218,7 @@ async def test_a_caller_learns_which_field_is_wrong(broker: dict[str, str]) -> N
 def test_the_blocking_handles_of_the_other_domains(broker: dict[str, str]) -> None:
     tea = Order("tea", 1)
     with fitzwire.sync.connect(f"tcp://{broker['tcp']}") as client:
-        log = blocking.Stream(client, route("stream"), Order)
+        log = blocking.Stream(client, route("stream"), Order, reject_undecodable=True)
         log.append(StreamEntry(BAD), tea)
         assert values(list(log.read())) == [f"{log.route} offset 0", tea]
         with iter(log.follow(from_=1)) as records:

@@ -144,8 +144,8 @@ func TestLastResultTravelsWithTheCompletion(t *testing.T) {
 				must(t, errors.Join(m.SetResult([]byte("first")), m.SetResult(last), m.Progress(ctx, "half")))
 				clear(last)
 				wantCode(t, m.SetResult(make([]byte, bounds.QueueResultBytesMax+1)), fitz.ErrConfigInvalid)
-				must(t, m.Progress(ctx, strings.Repeat("\xff", bounds.QueueProgressBytesMax+1)))
-				if r := recordOf(t, q, m.ID); r.Progress != "half" || m.MaxAttempts != 3 {
+				must(t, m.Progress(ctx, strings.Repeat("€", bounds.QueueProgressBytesMax)))
+				if r := recordOf(t, q, m.ID); r.Progress != strings.Repeat("€", bounds.QueueProgressBytesMax/3) || m.MaxAttempts != 3 {
 					t.Errorf("%+v, %d attempts at most", r, m.MaxAttempts)
 				}
 				must(t, complete(m))
