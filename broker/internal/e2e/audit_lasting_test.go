@@ -39,7 +39,7 @@ func TestAuditNamesWhatRemovesDataOrOutlivesItsMaker(t *testing.T) {
 	consumer := &wire.StreamCreateConsumerRequest{Queue: q, Selector: "stream://r/hr/*"}
 	ask(wire.TypeStreamCreateConsumer, consumer, "definition stream.create_consumer route="+q+" selector=stream://r/hr/*")
 	ask(wire.TypeStreamCreateConsumer, consumer)
-	ask(wire.TypeStreamWatchConsumer, &wire.StreamWatchConsumerRequest{Queue: q + "w", Selector: "stream://r/hr/*"},
+	ask(wire.TypeStreamWatchConsumer, watchAfterRestore(q+"w", "stream://r/hr/*"),
 		"definition stream.watch_consumer route="+q+"w selector=stream://r/hr/*")
 	ask(wire.TypeScheduleCreate, &wire.ScheduleCreateRequest{Route: cron, Cron: "@daily", Payload: []byte(key)},
 		"definition schedule.create route="+cron+" cron=@daily")

@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
+	"github.com/fitzwire/fitz/broker/store"
 	routes "github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -65,7 +66,7 @@ func casesOfHandlers(t *testing.T) map[wire.MessageType][]checkedCase {
 	create, remove := &wire.StreamCreateConsumerRequest{Queue: q, Selector: s}, &wire.StreamDeleteConsumerRequest{Queue: q}
 	prepare = rawclient.Encode(t, wire.TypeStreamDeleteConsumer, remove)
 	add(wire.TypeStreamCreateConsumer, create, "", s, q)
-	watch := &wire.StreamWatchConsumerRequest{Queue: q, Selector: s}
+	watch := watchAfterRestore(q, s)
 	add(wire.TypeStreamWatchConsumer, watch, "", s, q)
 	prepare = rawclient.Encode(t, wire.TypeStreamCreateConsumer, create)
 	add(wire.TypeStreamCreateConsumer, create, "existing", s, q)
@@ -75,6 +76,12 @@ func casesOfHandlers(t *testing.T) map[wire.MessageType][]checkedCase {
 	add(wire.TypeStreamDeleteConsumer, remove, "", q)
 	add(wire.TypeStreamConsumerInfo, &wire.StreamConsumerInfoRequest{Queue: q}, "", q)
 	return cases
+}
+
+// watchAfterRestore returns a watch whose receipt is from other data, so that it creates a missing consumer.
+func watchAfterRestore(queue, selector string) *wire.StreamWatchConsumerRequest {
+	receipt := store.AppendNumbers(nil, 1, 1)
+	return &wire.StreamWatchConsumerRequest{Queue: queue, Selector: selector, Receipt: receipt, HasReceipt: true}
 }
 
 // dialWith opens a session that has every capability and the given permissions.

@@ -6,7 +6,7 @@ paths:
     open: true
     tenant: toy
     doc: Alive.
-    parameters: [{name: toy, type: string, required: true, example: a, doc: A toy.}]
+    parameters: [{name: toy, type: string, required: true, or_body: false, example: a, doc: A toy.}]
     answers:
       - {status: 200, type: text, doc: Alive., example: "ok"}
   reset: {path: /reset, guarded: true, changes: true, role: operator, scoped: true, audit: deletion, body: A toy., doc: Begin anew., answers: [{status: 200, type: binary, doc: What was there., example: old}]}
