@@ -116,7 +116,7 @@ func (x *diagnosis) examineLane(l *backlog.Lane, p domain.Payload) {
 	case q.Gate() == wire.QueueGateRate:
 		note(wire.QueueStallCauseRate)
 	case !served:
-	case q.FirstReady(p).Priority > oldest.Priority:
+	case q.FirstReady(p).Outranks(oldest):
 		note(wire.QueueStallCausePriority)
 	default:
 		note(wire.QueueStallCauseBacklog)

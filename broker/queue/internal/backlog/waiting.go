@@ -111,3 +111,6 @@ func (q *Queue) Attended() bool {
 	held, _ := q.HeldSlots()
 	return q.Count(Reserved)+q.Count(Stub) > held
 }
+
+// Outranks reports whether a ready job competes with a higher priority than another.
+func (j *Job) Outranks(other *Job) bool { return j.urgency() > other.urgency() }
