@@ -36,6 +36,7 @@ steps:
   - {do: queue.enqueue, on: p, args: {route: "${R}2", body: d}, save: {d: message_id}}
   - await: {link: c1, dir: down, message: queue.take, at: read, since: sending, save: {token: deliveries.0.token}}
   - {inject: c1, dir: down, message: queue.recall, value: {message_ids: [$d]}}
+  - await: {link: c1, dir: down, message: queue.recall, since: sending}
   - release: delivering
   - await: {link: c1, dir: up, message: queue.settle, since: sending, where: {settlements: [{token: $token, outcome: release}]}}
   - event: {of: k2, ev: queue.message, where: {message: $d}} # the broker has not cancelled it, and delivers it again
