@@ -11,8 +11,8 @@ needs: [kv, kv_control, kv_updates]
 small_bodies: "a held value fits one record"
 vars: {R: "kv://$REALM/a/b", leader: {route: "kv://$REALM/a/b", key: "0a", bytes: "01", ttl_ms: 30000}}
 steps:
-  - connect: c1
-  - connect: c2
+  - {connect: c1, args: {events: true}}
+  - {connect: c2, args: {events: true}}
   - {do: kv.hold, on: c1, as: h1, args: $leader, save: {token: version}}
   - {start: kv.hold, on: c2, as: h2, args: $leader, call: next}
   - {do: kv.set_value, of: h1, args: {bytes: "02"}}

@@ -104,7 +104,7 @@ const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
 // understood are the capabilities that the SDK asks for, but can connect without.
 const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
 	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | wire.CapTokenRefresh | wire.CapKVControl |
-	wire.CapCallHeaders | wire.CapJobEndings | sdk.Understood
+	wire.CapCallHeaders | wire.CapKVUpdates | wire.CapJobEndings | sdk.Understood
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.

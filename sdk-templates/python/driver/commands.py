@@ -155,7 +155,7 @@ class Telemetry(Hooks):
         headers.update(self._call.args.get("headers") or {})
 
     def event(self, event: FitzEvent) -> None:
-        if self._call.args.get("events") and event.name.startswith(("fitz.queue.", "fitz.outbox.")):
+        if self._call.args.get("events") and event.name.startswith(("fitz.queue.", "fitz.outbox.", "fitz.kv.")):
             count = {} if event.count is None else {"count": event.count}
             self._call.emit("client.event", {"name": event.name, **count})
 

@@ -255,7 +255,8 @@ func (c *call) hooks() (hooks fitz.Hooks) {
 	}
 	if c.Args.Events {
 		hooks.Event = func(e fitz.Event) {
-			if strings.HasPrefix(e.Name, "fitz.queue.") || strings.HasPrefix(e.Name, "fitz.outbox.") {
+			if strings.HasPrefix(e.Name, "fitz.queue.") || strings.HasPrefix(e.Name, "fitz.outbox.") ||
+				strings.HasPrefix(e.Name, "fitz.kv.") {
 				c.emit(c.As, "client.event", result{"name": e.Name, "count": e.Count})
 			}
 		}
