@@ -17,6 +17,7 @@ steps:
     args:
       route: $A
       sync: true
+      wait: 0
       records:
         - {body: a1, metadata: "", discriminator: ""}
         - {body: a2, metadata: "", discriminator: ""}
@@ -24,7 +25,7 @@ steps:
         - {body: a4, metadata: "", discriminator: ""}
         - {body: a5, metadata: "", discriminator: ""}
         - {body: a6, metadata: "", discriminator: ""}
-  - {do: stream.append_batch, on: p, args: {route: $B, sync: true, records: [{body: b1, metadata: "", discriminator: ""}]}}
+  - {do: stream.append_batch, on: p, args: {route: $B, sync: true, wait: 0, records: [{body: b1, metadata: "", discriminator: ""}]}}
   - {do: stream.create_consumer, on: p, args: {queue: $Q, selector: "stream://$REALM/orders/*", window: 20}}
   - settle: all
   - do: stream.consumer_info
