@@ -19,3 +19,18 @@ func writeConsumerLayouts(t *testing.T, s *storetest.Session) {
 		t.Fatal(code)
 	}
 }
+
+// writePassedStreamLayouts stores a consumer that has passed the last three records of a stream.
+func writePassedStreamLayouts(t *testing.T, s *storetest.Session) {
+	records := make([]wire.StreamNewRecord, 7)
+	code := s.Call(wire.TypeStreamAppendBatch,
+		&wire.StreamAppendBatchRequest{Route: "stream://r/passed/s", Sync: true, Records: records}, nil)
+	if code == 0 {
+		code = s.Call(wire.TypeStreamCreateConsumer, &wire.StreamCreateConsumerRequest{
+			Queue: "queue://r/passed/fed", Selector: "stream://r/passed/*", Window: 9, HasWindow: true,
+		}, nil)
+	}
+	if code != 0 {
+		t.Fatal(code)
+	}
+}

@@ -173,6 +173,8 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeHoldLayouts(t, s)
 	writeStreamControlLayouts(t, s)
 	writeConsumerLayouts(t, s)
+	writePassedStreamLayouts(t, s)
+	w.Settle()
 	writeRevocationLayouts(w)
 	writeFamilyLayouts(t, w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
