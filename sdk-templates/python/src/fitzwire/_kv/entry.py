@@ -16,6 +16,7 @@ from .._core.window import Data, bytes_of
 from .._durable.writing import write
 from .._gen import kv as wire
 from .._gen.bounds import KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX
+from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import Item, Payloads, RequestDraft, body_of, may_need_files, payloads_of, upload_large_bodies
 
@@ -28,6 +29,8 @@ WRITES: Final = {
     wire.KvVerb.INSERT: replace(wire.KV_WRITE, name="kv.insert"),
     wire.KvVerb.REMOVE: replace(wire.KV_WRITE, name="kv.delete"),
 }
+# An older broker would ignore the holder, and make the key permanent.
+SET_HELD: Final = replace(WRITES[wire.KvVerb.PUT], needs=lambda _: Capability.ONE_REQUEST | Capability.KV_UPDATES)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -113,7 +116,7 @@ async def write_key(
     holder: str | None = None,
 ) -> int:
     """Sends WRITE, and returns the key's new version."""
-    op = WRITES[verb]
+    op = WRITES[verb] if holder is None else SET_HELD
     with engine.operating(op, route):
         request = wire.KvWriteRequest(
             route=route,
