@@ -142,11 +142,16 @@ func (f *file) wait(op *descriptor.Operation) {
 	}
 	least := f.limit(cmp.Or(op.Wait.Min, &descriptor.Limit{}))
 	rest := fmt.Sprintf("Math.max(Math.ceil(Number(%s) - $ms / %d), Number(%s))", wait, op.Wait.Milliseconds(), least)
-	shortened := fmt.Sprintf("({ ...$request, %s: %s })", property(op.Wait), widened(op.Wait, rest))
+	parameters, fields := "$request, $ms", property(op.Wait)+": "+widened(op.Wait, rest)
+	if known := op.KnownFor(); known != nil {
+		parameters += ", $knownMs"
+		fields += fmt.Sprintf(", %[1]s: $knownMs > 0 ? ($request.%[1]s ?? 0n) + BigInt($knownMs) : $request.%[1]s", property(known))
+	}
+	shortened := fmt.Sprintf("({ ...$request, %s })", fields)
 	if op.Wait.Optional() { // an option that is not set stays so while there is nothing to subtract
 		shortened = fmt.Sprintf("($ms === 0 || Number(%s) === 0 ? $request : %s)", wait, shortened)
 	}
-	f.P("  afterWaiting: ($request, $ms) => %s,", shortened)
+	f.P("  afterWaiting: (%s) => %s,", parameters, shortened)
 }
 
 // feed writes how the registrations of a domain are made and ended.

@@ -84,6 +84,7 @@ const known = {
   reservationMs: number,
   prefetch: number,
   reason: text,
+  undecodable: flag,
   text,
   kind: text,
   version: text,

@@ -244,12 +244,12 @@ function recorderOf({ driver: { platform } }: Call): Promise<Recorder> {
   return platform.recorder();
 }
 
-/** Makes the hooks that supply the runner's headers, and that emit the events of queues and outboxes. */
+/** Makes the hooks that supply the runner's headers, and that emit the events of queues, outboxes and keys. */
 function hooksOf(call: Call): Hooks {
   const { headers, events } = call.args;
   const inject = (added: Record<string, string>): void => void Object.assign(added, headers);
   const event = ({ name, count }: FitzEvent): void => {
-    if (!/^fitz\.(queue|outbox)\./.test(name)) return;
+    if (!/^fitz\.(queue|outbox|kv)\./.test(name)) return;
     console.warn(name); // the hook replaces the SDK's log
     call.emit('client.event', { name, count });
   };

@@ -30,6 +30,7 @@ export const kvCommands: Commands = {
     return { version: held.version };
   },
   'kv.held': (call) => ({ version: call.handle('held').version, ...statusOf(call.handle('held')) }),
+  'kv.set_value': (call) => call.handle('held').setValue(bodyOf(call.args), call),
   'kv.release': (call) => call.handle('held').release(call),
   'kv.attachment': async (call) => attached(await call.handle('tx').attachment(unhex(call.args.key), call)),
   'kv.set': async (call) => {

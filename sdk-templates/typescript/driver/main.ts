@@ -33,6 +33,7 @@ const driver = new Driver(
     ],
     ...['token', 'tokens', 'tls', 'opentelemetry'],
     ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels', 'workers', 'kv_control', 'stream_control'],
+    'kv_updates',
   ],
 );
 const lines = createInterface({ input: process.stdin });

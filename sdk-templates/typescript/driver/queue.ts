@@ -20,8 +20,10 @@ export const queueCommands: Commands = {
   },
   'queue.extend': (call) => messageOf(call).extend(call.args.reservationMs ?? 0, call),
   'queue.complete': (call) => messageOf(call).complete(call),
-  'queue.retry': (call) =>
-    messageOf(call).retry(call.args.reason ?? '', { delayMs: call.args.delayMs, signal: call.signal }),
+  'queue.retry': (call) => {
+    const { reason = '', delayMs, undecodable } = call.args;
+    return messageOf(call).retry(reason, { delayMs, undecodable, signal: call.signal });
+  },
   'queue.reject': (call) => messageOf(call).reject(call.args.reason ?? '', call),
   'queue.snooze': (call) => messageOf(call).snooze(call.args.delayMs ?? 0, call),
   'queue.set_result': (call) => messageOf(call).setResult(bodyOf(call.args)),

@@ -173,7 +173,6 @@ test('a received message sends its result with SETTLE or its commit, and takes n
   const messages = await receiveThree();
   const [settled, committed, plain] = messages;
   await settled.progress('x'.repeat(queueProgressBytesMax));
-  await assert.rejects(settled.progress('é'.repeat(queueProgressBytesMax / 2 + 1)), invalid);
   await assert.rejects(settled.progress(50 as never), { ...invalid, message: /must be a string/ });
   settled.setResult('done');
   assert.throws(() => settled.setResult(new Uint8Array(queueResultBytesMax + 1)), invalid);

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import type { FitzEvent } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
-import { kvExtend, kvHold, kvRelease } from '../src/gen/kv.js';
+import { kvExtend, kvHold, kvPermanent, kvRelease, kvWrite } from '../src/gen/kv.js';
 import { Capability, cancel } from '../src/gen/session.js';
 import { world } from './scripted.js';
 
@@ -192,4 +192,24 @@ test('without an event hook the loss of a key is logged, unless its client was c
   await clock.until(client.close());
   const logged = warn.mock.calls.map((call) => call.arguments[0]).join('\n');
   assert.match(logged, /^fitz: held key was lost: route="kv:.*leaders" key="key" error=".*kv.hold_lost.*"$/);
+});
+
+test('a new value is not sent to a broker that would end the hold for it', async (t) => {
+  const { hold, sent, on } = await locks(t);
+  on(kvWrite, () => ({ version: 8n }));
+  await using held = await hold();
+  await assert.rejects(held.setValue('new'), { code: 'conn.unsupported', operation: 'kv.put' });
+  assert.deepEqual([sent, held.state], [['kv.hold'], 'held']);
+});
+
+test('the warning about a permanent key is logged on one line', async (t) => {
+  const warned = t.mock.method(console, 'warn', () => {});
+  const { client, on, push } = await world(t, {}, Capability.kvControl | Capability.kvUpdates);
+  on(kvHold, () => 'kv.key_exists');
+  on(kvRelease, () => ({ released: false }));
+  await assert.rejects(kv(client).hold(route, 'a\nb', '', 30_000, { waitMs: 0 }), { code: 'kv.key_exists' });
+  push(kvPermanent, { concreteRoute: route, key: Buffer.from('a\nb') });
+  assert.deepEqual(warned.mock.calls[0]?.arguments, [
+    `fitz: key is permanent: nobody can hold it until it is deleted: route="${route}" key="a\\nb"`,
+  ]);
 });

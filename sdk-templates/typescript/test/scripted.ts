@@ -5,7 +5,7 @@ import { type Client, type ConnectOptions, connect, type Dial } from '@fitzwire/
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { concat, encodeRecord, splitRecords } from '../src/base/codec.js';
 import { coded } from '../src/base/failures.js';
-import type { Operation } from '../src/base/operation.js';
+import type { Message, Operation } from '../src/base/operation.js';
 import type { Engine } from '../src/core/engine.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import type { ErrorCode } from '../src/gen/errors.js';
@@ -49,7 +49,11 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
       if (result !== undefined) reply(result);
     });
   };
+  let deliver: (message: Uint8Array) => void; // in the latest session
+  /** Sends a record that answers no request. */
+  const push = <T>(message: Message<T>, value: T): void => deliver(encodeRecord(message.type, message.encode(value)));
   const dial: Dial = async (address, receiver, dialling) => {
+    deliver = (message) => receiver.received(message);
     const received = (message: Uint8Array): void => {
       const [first] = splitRecords(message, recordsPerFrameMax);
       if (first?.type !== serverHello.type) return receiver.received(message);
@@ -88,7 +92,7 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
   const offer = (capabilities: bigint): void => {
     moreCapabilities = capabilities;
   };
-  return { broker, clock, client, offer, on, sent, types };
+  return { broker, clock, client, offer, on, push, sent, types };
 }
 
 /** The reply to a TAKE with so many messages. */

@@ -32,6 +32,30 @@ test('a view yields differences in key order, and does not share memory with the
   assert.equal(view.apply(binary, []).length, 2);
 });
 
+test('pages take effect with the last one, unless a scan comes between', () => {
+  const view = new View();
+  view.replace([pair('a', '1'), pair('b', '1')]);
+  assert.deepEqual(view.apply([pair('a', '2'), pair('c', '1')], [bytes('b')], true), []);
+  assert.deepEqual(shown(view.apply([pair('b', '1')], [bytes('c')])), ['a=2']);
+  view.apply([pair('a', '3')], [], true);
+  assert.deepEqual(view.replace([pair('a', '2'), pair('b', '1')]), []);
+  assert.deepEqual(view.apply([], []), []);
+});
+
+test('a watch asks for pages only while the broker knows them', async (t) => {
+  const { client, on, clock, broker, offer } = await world(t, {}, Capability.kvControl | Capability.kvUpdates);
+  const asked: unknown[] = [];
+  on(kvChanges, ({ paged }) => void asked.push(paged));
+  const watch = kv(client).watchPrefix(route, '');
+  void watch.next();
+  await clock.pass(1);
+  offer(Capability.kvControl);
+  broker.cut();
+  await clock.pass(2000);
+  assert.deepEqual(asked, [true, undefined]);
+  await watch.return?.();
+});
+
 test('changes cannot grow a view beyond its limit', () => {
   const view = new View();
   const value = new Uint8Array();

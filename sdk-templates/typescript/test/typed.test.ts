@@ -75,10 +75,25 @@ test('a value that does not encode sends nothing', async () => {
   );
 });
 
-test('a job that does not decode is a dead letter that names the field, and is logged', async (t) => {
+test('a job that does not decode goes to a newer worker', async () => {
+  const failed = new Deferred<void>();
+  const event = ({ name }: FitzEvent): void => void (name === 'fitz.queue.handler_failed' && failed.resolve());
+  await using client = await connect(url, { hooks: { event } });
+  const route = 'queue://typed/shop/rolling';
+  await queue(client).configure(route, { firstBackoffMs: 50, longestBackoffMs: 50 });
+  await queue(client).send(route, bad);
+  const old = await typedQueue(client, route, Order).consume(() => {});
+  await failed.promise;
+  await old.drain();
+  const lastError = new Deferred<string>();
+  await using _ = await typedQueue(client, route).consume((_order, message) => lastError.resolve(message.lastError));
+  assert.match(await lastError.promise, /^payload\.invalid: quantity: /);
+});
+
+test('on request, a job that does not decode is a dead letter that names the field, and is logged', async (t) => {
   const logged = t.mock.method(console, 'error', () => {});
   await using client = await connect(url);
-  const orders = typedQueue(client, 'queue://typed/shop/bad', Order);
+  const orders = typedQueue(client, 'queue://typed/shop/bad', Order).withRejectUndecodable();
   const id = await queue(client).send(orders.route, bad);
   const handler = t.mock.fn();
   const consumer = await orders.consume(handler);
@@ -164,7 +179,9 @@ test('a record that does not decode fails alone', async (t) => {
 
   const handled = new Deferred<unknown>();
   const jobs = 'queue://typed/shop/invoices';
-  await using _ = await log.consume(jobs, handled.resolve, { order: 'none', start: 'first', prefetch: 2 });
+  await using _ = await log
+    .withRejectUndecodable()
+    .consume(jobs, handled.resolve, { order: 'none', start: 'first', prefetch: 2 });
   assert.deepEqual(await handled.promise, tea);
   assert.match((await all(queue(client).peek(jobs, { state: 'dead' })))[0]?.lastError ?? '', /quantity/);
 });

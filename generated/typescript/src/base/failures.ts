@@ -138,6 +138,11 @@ export function isUnsent(error: unknown): boolean {
   return codeOf(error) === 'handle.stale';
 }
 
+/** Whether a request failed because its session was lost or left before the reply. */
+export function isLost(error: unknown): boolean {
+  return codeOf(error) === 'conn.lost' || codeOf(error) === 'conn.goaway';
+}
+
 /** Whether the broker lacks a capability. That counts as transient, because the next session may have it. */
 export function isUnsupported(error: unknown): boolean {
   return codeOf(error) === 'conn.unsupported';

@@ -4,14 +4,10 @@
 
 import { underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
-import { changed, codeOf } from '../base/failures.js';
+import { changed, isLost } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { queueKeyedResendMs } from '../gen/defaults.js';
-
-function isLost(error: unknown): boolean {
-  return codeOf(error) === 'conn.lost' || codeOf(error) === 'conn.goaway';
-}
 
 /** Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does. */
 export async function exchangeKeyed<Q, A>(

@@ -2887,7 +2887,7 @@ export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
   check: ($text) => void parseRoute(queueRoutes, $text),
   needs: (request) => Capability.jobControl | (request.knownFor !== undefined ? Capability.jobEndings : 0n),
   waitMs: ($request) => Number($request.wait) * 1,
-  afterWaiting: ($request, $ms) => ({ ...$request, wait: BigInt(Math.max(Math.ceil(Number($request.wait) - $ms / 1), Number(0))) }),
+  afterWaiting: ($request, $ms, $knownMs) => ({ ...$request, wait: BigInt(Math.max(Math.ceil(Number($request.wait) - $ms / 1), Number(0))), knownFor: $knownMs > 0 ? ($request.knownFor ?? 0n) + BigInt($knownMs) : $request.knownFor }),
   request: /* @__PURE__ */ codec(writeQueueWaitRequest, readQueueWaitRequest),
   reply: /* @__PURE__ */ codec(writeQueueWaitReply, readQueueWaitReply),
 };

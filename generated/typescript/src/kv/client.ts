@@ -151,8 +151,8 @@ export class KvClient extends KvMethods {
    * Waits until a key is absent, inserts it, and keeps it alive until it is released or the client is closed. Use it to
    * elect a leader or to announce a service. If this process dies, the broker deletes the key after `ttlMs`, which is
    * from 1 s to an hour (kv_hold_ms_max). The key outlasts reconnects, restarts and failovers that are shorter than its
-   * remaining time. Any other write of the key ends the hold. Key and value must fit one record of 64 KiB. It rejects
-   * with `kv.busy` if the broker gives no other answer for the request timeout.
+   * remaining time. Any write of the key but the handle's `setValue` ends the hold. Key and value must fit one record of
+   * 64 KiB. It rejects with `kv.busy` if the broker gives no other answer for the request timeout.
    *
    * A page in the background may get its timers only once a minute, so there a ttl below 3 minutes is invalid.
    * Use a Worker, or set `allowThrottledRenewal`.
@@ -270,8 +270,8 @@ export class KvClient extends KvMethods {
    * order of keys. Commits that follow each other closely may come as one. It begins with the first read, goes on over
    * reconnects and restarts, and ends only with an error or when it is left.
    *
-   * It keeps the prefix in memory, at most obs_view_items_max keys. A write costs what it has changed; only a broker
-   * without the capability kv_control is asked for the whole prefix each time.
+   * It keeps the prefix in memory, at most obs_view_items_max keys. A write costs what it has changed; a deleted range
+   * costs a scan. Only a broker without the capability kv_control is asked for the whole prefix each time.
    */
   watchPrefix(
     route: string,

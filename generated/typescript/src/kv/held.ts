@@ -4,15 +4,29 @@ import { orAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, ownRefusal, textOf } from '../base/failures.js';
 import { quote, quoteKey } from '../base/logging.js';
+import { needsOf } from '../base/operation.js';
 import { jsonOf } from '../base/stringify.js';
 import { replacesLog } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
+import { copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
+import { waitOf } from '../core/session.js';
 import { Tenure } from '../core/tenure.js';
 import { signalOf } from '../core/unknown.js';
-import { kvExtend, kvHold, kvRelease } from '../gen/kv.js';
-import type { LeaseState } from '../gen/names.js';
+import { writeOnce } from '../durable/writing.js';
+import { KvVerb, kvExtend, kvHold, kvRelease, kvWrite } from '../gen/kv.js';
+import type { LeaseState, OperationName } from '../gen/names.js';
+import { Capability } from '../gen/session.js';
+import { whenUploaded } from '../transfer/bodies.js';
 import { aboutKey, type Claim, Claims } from './claims.js';
+import { uploadLargeValue } from './entry.js';
+
+/** The WRITE of a holder. To a broker without the capability it would be an ordinary one, which ends the hold. */
+const putHeld: typeof kvWrite = {
+  ...kvWrite,
+  name: 'kv.put' satisfies OperationName,
+  needs: (request) => needsOf(kvWrite, request) | Capability.kvUpdates,
+};
 
 /** The reason of every signal whose key was released. */
 const released: DOMException = /* @__PURE__ */ new DOMException('the key was released', 'AbortError');
@@ -79,6 +93,23 @@ export class Holding extends Tenure<FitzError, unknown> {
     return true;
   }
 
+  /** Writes the key as its holder, which keeps the hold (K-64). */
+  async setValue(value: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
+    const { engine, claim } = this;
+    this.look();
+    if (this.isOver) throw this.lost ?? failure('handle.stale', 'the held key was released');
+    engine.require(Capability.kvUpdates); // before a large value is uploaded
+    const request = { ...claim, verb: KvVerb.put, value, sync: true, wait: waitOf(engine) };
+    try {
+      await whenUploaded(uploadLargeValue(engine, putHeld, request, undefined, signal), (uploaded) =>
+        writeOnce(engine, putHeld, uploaded, signal, () => {}),
+      );
+    } catch (error) {
+      if (codeOf(error) === 'kv.hold_lost') this.#end(holdLost(claim, 'the broker has rejected a new value', error));
+      throw error;
+    }
+  }
+
   /** Loses and releases the key because its client closes. */
   close(): void {
     if (this.#end(holdLost(this.claim, 'the client was closed'), true)) void this.#claims.release(this.claim);
@@ -100,8 +131,9 @@ export class Holding extends Tenure<FitzError, unknown> {
  */
 export class HeldKey implements AsyncDisposable {
   /**
-   * The key's version, which is the fencing token: every later holder has a higher one, also after a restart. A commit
-   * with a `check` of this version succeeds only while the key is held.
+   * The version with which the key was inserted, which is the fencing token: every later holder has a higher one, also
+   * after a restart. A commit with a `check` of this version succeeds only while the key is held. `setValue` does not
+   * change it.
    */
   readonly version: bigint;
   readonly #holding: Holding;
@@ -151,6 +183,17 @@ export class HeldKey implements AsyncDisposable {
   get lost(): FitzError | undefined {
     this.#holding.look();
     return this.#holding.lost;
+  }
+
+  /**
+   * Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`. It
+   * rejects with `kv.hold_lost` if the key was lost, with `handle.stale` if it was released, and with
+   * `conn.unsupported` if the broker lacks the capability kv_updates.
+   */
+  setValue(value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
+    const { engine } = this.#holding;
+    const signal = signalOf(options, engine);
+    return engine.operation(putHeld, this.route, () => this.#holding.setValue(copyOf(value, 'value'), signal));
   }
 
   /**

@@ -3,6 +3,7 @@
 // Follows the keys of a prefix: by CHANGES (K-37), or by scans after hints if the broker lacks that (K-34).
 
 import { codeOf, isUnsupported, subscriptionLost } from '../base/failures.js';
+import { needsOf } from '../base/operation.js';
 import type { Emit } from '../base/sequence.js';
 import type { Engine } from '../core/engine.js';
 import { persist, readOnHints } from '../core/requests.js';
@@ -19,7 +20,11 @@ import { checkViewSize, type KvChange, View } from './view.js';
 export const hints: Parameters<typeof readOnHints>[1] = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
 
 /** CHANGES under the name that errors and spans have for it. */
-const poll: typeof kvChanges = { ...kvChanges, name: 'kv.subscribe' satisfies OperationName };
+const poll: typeof kvChanges = {
+  ...kvChanges,
+  name: 'kv.subscribe' satisfies OperationName,
+  needs: (request) => needsOf(kvChanges, request) | (request.paged ? Capability.kvUpdates : 0n),
+};
 
 /** One loop over `watchPrefix`. */
 export class PrefixWatch {
@@ -29,7 +34,7 @@ export class PrefixWatch {
   readonly #scan: (each: Emit<KvPair>) => Promise<void>;
   readonly #signal: AbortSignal;
   readonly #view: View = new View();
-  #cursor: Uint8Array = noBytes; // the view has every change before it
+  #cursor: Uint8Array = noBytes; // the view has applied or staged every change before it
 
   /** `scan` reads the prefix in one transaction. */
   constructor(
@@ -71,15 +76,25 @@ export class PrefixWatch {
 
   /** Waits for changes and applies them. After a failure, the view and its cursor still belong together. */
   async #poll(): Promise<KvChange[]> {
-    const [engine, route] = [this.#engine, this.#route];
-    const request = { route, prefix: this.#prefix, cursor: this.#cursor, wait: kvWaitMsMax };
-    const ask = () => engine.exchange(poll, request, this.#signal, { waitMs: kvWaitMsMax });
-    const reply = await engine.background(poll, route, ask);
+    const reply = await this.#engine.background(poll, this.#route, () => this.#ask());
     const pairs = reply.reset ? undefined : await this.#pairsOf(reply);
     const removed = reply.removed.map(({ key }) => key);
-    const changes = pairs === undefined ? await this.#reload() : this.#view.apply(pairs, removed);
+    const changes = pairs === undefined ? await this.#reload() : this.#view.apply(pairs, removed, reply.more);
     this.#cursor = reply.cursor;
     return changes;
+  }
+
+  async #ask(): Promise<KvChangesReply> {
+    const engine = this.#engine;
+    const paged = engine.offers(Capability.kvUpdates) || undefined;
+    const request = { route: this.#route, prefix: this.#prefix, cursor: this.#cursor, wait: kvWaitMsMax, paged };
+    try {
+      return await engine.exchange(poll, request, this.#signal, { waitMs: kvWaitMsMax });
+    } catch (error) {
+      // A reconnect can lead to an older broker.
+      if (paged && isUnsupported(error) && !engine.offers(Capability.kvUpdates)) return await this.#ask();
+      throw error;
+    }
   }
 
   /** Fetches the large values of a reply. Undefined: one was replaced meanwhile, so only a scan has one moment. */

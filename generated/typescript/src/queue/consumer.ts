@@ -39,6 +39,15 @@ export const consumeDefaults: Settings = {
   stopWhenStuck: false,
 };
 
+/** A TAKE in flight. */
+interface PendingTake {
+  readonly session: Session;
+  /** Its correlation ID, or 0 if it is not to be cancelled. */
+  label: number;
+  /** The jobs that were cancelled since it was sent, because their recall can overtake its reply. */
+  recalled?: Set<bigint>;
+}
+
 /** Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed. */
 export class QueueConsumer implements AsyncDisposable {
   readonly #engine: Engine;
@@ -54,7 +63,7 @@ export class QueueConsumer implements AsyncDisposable {
   #ended: Promise<void> = this.#stopped.promise;
   #state: 'starting' | 'running' | 'stopped' = 'starting';
   #error: unknown; // that has stopped it
-  #request: { readonly session: Session; label: number } | undefined; // the TAKE in flight; label 0: not to cancel
+  #request: PendingTake | undefined;
   #asking = false; // a microtask will call #ask
   #failures = 0; // of TAKEs in a row
   #askAt = 0; // the end of their backoff
@@ -98,12 +107,27 @@ export class QueueConsumer implements AsyncDisposable {
     return this;
   }
 
+  /**
+   * Runs a task in the background, whose signal aborts when the consumer takes nothing more. The task can report a
+   * failed request, and an error that it throws stops the consumer.
+   * @internal
+   */
+  accompany(task: (signal: AbortSignal, report: (error: unknown) => void) => Promise<void>): void {
+    if (this.#state === 'stopped') return;
+    const taking = new AbortController();
+    void this.#stopped.promise.then(() => taking.abort());
+    task(taking.signal, (error) => this.#reportFailure(error)).catch((error: unknown) => {
+      if (this.#state !== 'stopped') this.#fail(error);
+    });
+  }
+
   /** Makes the consumer one of the client's consumers, for as long as it can hold a message. */
   #enlist(): void {
     const engine = this.#engine;
     const stop = (): void => this.#stop(failure('conn.closed', 'the client was closed'));
     const serving: Serving = {
       sessionChanged: () => this.#sessionChanged(),
+      recall: (ids) => this.#recall(ids),
       retire: () => this.#retire(),
       drain: () => {
         stop();
@@ -160,7 +184,7 @@ export class QueueConsumer implements AsyncDisposable {
 
   /** Sends one TAKE, and buffers its messages. */
   async #take(session: Session, waitMs: number): Promise<void> {
-    const request = { session, label: 0 };
+    const request: PendingTake = { session, label: 0 };
     this.#request = request;
     const labelled = (label: number): void => {
       if (waitMs > 0) request.label = label;
@@ -173,6 +197,7 @@ export class QueueConsumer implements AsyncDisposable {
       const arrivedAt = this.#engine.clock.now();
       for (const message of messages)
         this.#slots.put({ session, message, reservedMs: reservationMs, reservedAt, arrivedAt });
+      if (request.recalled !== undefined) this.#slots.recall(request.recalled);
       if (session.over !== undefined) this.#slots.releaseLost();
       if (this.#state === 'stopped' || !session.taking) this.#slots.releaseBuffer();
       this.#failures = 0;
@@ -191,10 +216,14 @@ export class QueueConsumer implements AsyncDisposable {
     const code = codeOf(error);
     const fixable = code === 'queue.unauthorized' || code === 'queue.bad_request'; // by an operator
     if (!isTransient(error) && !fixable) return this.#fail(error);
-    this.#reporter.report({ name: 'fitz.queue.request_failed', route: this.#selector, error });
+    this.#reportFailure(error);
     if (session.over !== undefined) return; // reconnecting has its own backoff
     this.#askAt = engine.clock.now() + engine.delay(gapBackoff, this.#failures);
     this.#failures++;
+  }
+
+  #reportFailure(error: unknown): void {
+    this.#reporter.report({ name: 'fitz.queue.request_failed', route: this.#selector, error });
   }
 
   /** Cancels the TAKE and releases the buffer. The answer still arrives, and `#take` releases its messages. */
@@ -250,6 +279,16 @@ export class QueueConsumer implements AsyncDisposable {
     const now = this.#engine.clock.now();
     this.#slots.releaseLost();
     for (const job of this.#slots.running) job.sessionChanged(now);
+    this.#changed();
+  }
+
+  #recall(ids: ReadonlySet<bigint>): void {
+    const request = this.#request;
+    if (request !== undefined) {
+      request.recalled ??= new Set();
+      for (const id of ids) request.recalled.add(id);
+    }
+    this.#slots.recall(ids);
     this.#changed();
   }
 

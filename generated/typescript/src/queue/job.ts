@@ -13,7 +13,7 @@ import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
 import { type Reporter, reasonOf, reportHandler } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
-import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } from './settle.js';
+import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement, unstartedRelease } from './settle.js';
 
 /**
  * Handles one message. When it returns, the message is completed. When it throws, the attempt fails with the error's
@@ -21,10 +21,10 @@ import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } 
  * `snooze` choose another outcome.
  *
  * The signal aborts at the consumer's `timeoutMs`, when the consumer is closed, before the reservation can have
- * expired, at the first renewal after the job was cancelled or purged, and when the handler has ended. A lost
- * connection aborts it only during the handler's first second. The handler must then return: until it does, it
- * occupies one `concurrency` slot. Such a return does not complete the message, because the work may be unfinished. If
- * it is finished, call the message's `complete`.
+ * expired, when the job is cancelled or purged, and when the handler has ended. A lost connection aborts it only during
+ * the handler's first second. The handler must then return: until it does, it occupies one `concurrency` slot. Such a
+ * return does not complete the message, because the work may be unfinished. If it is finished, call the message's
+ * `complete`.
  *
  * The returned value is never stored. Use the message's `setResult`.
  */
@@ -59,6 +59,17 @@ export function seesSignal(handler: (...args: never[]) => unknown, index = 1): b
   return handler.length > index || !plainArrow.test(Function.prototype.toString.call(handler));
 }
 
+/** Reports whether an error is another one, or has it among its causes or in its message. */
+function stemsFrom(error: unknown, origin: Error): boolean {
+  const chain = new Set([error]); // it can be a cycle
+  for (const one of chain) {
+    if (one === origin || reasonOf(one).includes(origin.message)) return true;
+    if (one instanceof Error && one.cause !== undefined) chain.add(one.cause);
+    if (one instanceof AggregateError && Array.isArray(one.errors)) for (const part of one.errors) chain.add(part);
+  }
+  return false;
+}
+
 /** The reason for the signals of all handlers that have ended. A new one would take a stack trace each time. */
 let handlerEnded: DOMException | undefined;
 
@@ -78,6 +89,7 @@ export class Job implements Handling {
   #starting: Deferred<void> | undefined; // while the handler waits for the first KEEP
   #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
+  #begun = false; // the handler was called, or its large body was asked for
   #fetching = false; // the handler has not been called, because its large body is still missing
   #settledBy: 'handler' | 'consumer' | undefined;
   #commit: Promise<unknown> | undefined; // in flight; it never rejects
@@ -104,6 +116,7 @@ export class Job implements Handling {
       this.release();
       return this.#end();
     }
+    this.#begun = true;
     try {
       await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
@@ -248,9 +261,18 @@ export class Job implements Handling {
     if (this.#expired) this.look(this.#shop.engine.clock.now());
   }
 
+  /** Cancels the handler of a job that was cancelled or purged. Its outcome is sent when it returns (Q-79). */
+  recall(): void {
+    if (this.#settledBy !== undefined) return;
+    this.#expired = true;
+    this.#cancel('the job was cancelled');
+  }
+
   /** Releases the message, unless it has an outcome. */
   release(): void {
-    if (this.#settledBy === undefined) this.#send(QueueOutcome.release);
+    if (this.#settledBy !== undefined) return;
+    if (this.#begun && !this.#fetching) this.#send(QueueOutcome.release);
+    else this.#deliver(unstartedRelease(this.message.delivery));
   }
 
   async settle(settlement: QueueSettlement): Promise<void> {
@@ -330,8 +352,11 @@ export class Job implements Handling {
     else this.#fail(error, error.message);
   }
 
+  /** Retries the message, unless its result did not fit: that would repeat the work and fail again (Q-75). */
   #fail(error: unknown, reason: string): void {
-    if (this.#settledBy === undefined) this.#send(QueueOutcome.retry, reason);
+    const { resultError } = this.message;
+    const final = resultError !== undefined && stemsFrom(error, resultError);
+    if (this.#settledBy === undefined) this.#send(final ? QueueOutcome.reject : QueueOutcome.retry, reason);
     reportHandler(this.#shop.engine, this.message, error);
   }
 

@@ -2,11 +2,15 @@
 
 import type { FitzError } from '../base/error.js';
 import type { Service } from '../core/service.js';
+import { decode, type Session } from '../core/session.js';
+import { queueRecall } from '../gen/queue.js';
 
 /** A consumer that can hold a message. */
 export interface Serving {
   /** Called when a session has ended, and when one was opened. */
   sessionChanged(): void;
+  /** Called with the IDs of reserved jobs that were cancelled or purged. They may belong to another consumer. */
+  recall(ids: ReadonlySet<bigint>): void;
   /** Takes no more work in this session, and waits for what must be finished in it. */
   retire(): Promise<unknown>;
   drain(): Promise<void>;
@@ -28,6 +32,7 @@ export interface Outgoing {
 export class QueueService implements Service {
   static readonly id = 'queue';
 
+  readonly types: readonly number[] = [queueRecall.type];
   readonly consumers: Set<Serving> = new Set();
   /** Aborts with the first error that stops a consumer. */
   readonly consumerFailed: AbortController = new AbortController();
@@ -42,6 +47,12 @@ export class QueueService implements Service {
 
   ended(): void {
     this.#sessionChanged();
+  }
+
+  received(_session: Session, _type: number, value: Uint8Array): boolean {
+    const ids = new Set(decode(queueRecall, value, 'a recall of jobs').messageIds);
+    for (const consumer of this.consumers) consumer.recall(ids);
+    return true;
   }
 
   #sessionChanged(): void {

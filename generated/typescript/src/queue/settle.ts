@@ -26,6 +26,9 @@ const unconfirmedBytes = 8;
 /** The most that a result takes besides its bytes, including the head of the list of results. */
 const resultBytes = 14;
 
+/** The most that `unstarted` or `undecodable` takes, including the head of their list. */
+const markBytes = 13;
+
 /** The most that a transport message with a SETTLE takes besides its route and settlements. */
 const envelopeBytes = 32;
 
@@ -51,6 +54,11 @@ export function completionOf(delivery: QueueDelivery, result: Uint8Array | undef
   return result === undefined ? settlement : { ...settlement, result };
 }
 
+/** Returns the release of a delivery that the program has not seen. The queue's rate gets its token back (Q-62). */
+export function unstartedRelease(delivery: QueueDelivery): QueueSettlement {
+  return { ...settlementOf(delivery, QueueOutcome.release), unstarted: true };
+}
+
 /** Throws if a result is too large, because its SETTLE would fail and the job would run again. */
 export function checkResult(session: Session, route: string, { length }: Uint8Array): void {
   const room = roomOf(session, route) - settlementBytes - resultBytes;
@@ -72,9 +80,10 @@ function roomOf(session: Session, route: string): number {
 }
 
 /** Returns the most that a settlement takes in a SETTLE. */
-function sizeOf({ reason, unconfirmed, result }: Settlement): number {
+function sizeOf({ reason, unconfirmed, result, unstarted, undecodable }: Settlement): number {
   const optional = (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
-  return settlementBytes + optional + (result === undefined ? 0 : resultBytes + result.length);
+  const mark = unstarted || undecodable ? markBytes : 0;
+  return settlementBytes + optional + mark + (result === undefined ? 0 : resultBytes + result.length);
 }
 
 /** Splits the settlements of one queue into requests that fit. */
@@ -106,13 +115,22 @@ export function sendSettle(
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
   const unconfirmed = tokens.length > 0 && session.offers(Capability.workers) ? tokens : undefined;
-  // A failover can lead to an earlier release. Its cluster keeps no records (Q-74), and the jobs must still complete.
-  const known = session.offers(Capability.jobControl) ? settlements : settlements.map(withoutResult);
+  const known = knownTo(session, settlements);
   return session.exchange(queueSettle, { route, settlements: known, unconfirmed }, signal, { sent });
 }
 
-function withoutResult(settlement: Settlement): Settlement {
-  return settlement.result === undefined ? settlement : { ...settlement, result: undefined };
+/**
+ * Returns settlements without the fields that a session's broker lacks. A failover can lead to an earlier release. Its
+ * cluster keeps no records (Q-74), and the jobs must still be settled.
+ */
+export function knownTo(session: Session, settlements: readonly QueueSettlement[]): readonly QueueSettlement[] {
+  const [results, marks] = [session.offers(Capability.jobControl), session.offers(Capability.jobEndings)];
+  if (results && marks) return settlements;
+  return settlements.map(({ result, unstarted, undecodable, ...plain }) => ({
+    ...plain,
+    ...(results && { result }),
+    ...(marks && { unstarted, undecodable }),
+  }));
 }
 
 /** Appends a settlement to those of its queue. */

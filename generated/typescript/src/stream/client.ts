@@ -88,6 +88,9 @@ export class StreamClient extends StreamMethods {
    * A job has the record's body, attachment and headers. The broker adds the headers `fitz-stream` (the route),
    * `fitz-offset`, `fitz-time` (such as `2030-01-01T03:00:00.000Z`) and, if the record has them, `fitz-type` and
    * `fitz-metadata` (base64). Metadata above 2 KiB is replaced by `fitz-metadata-size`.
+   *
+   * If the broker's data is replaced, as by a restore, the consumer is created again. If it is deleted, the result
+   * stops with `stream.consumer_not_found`.
    */
   consume(
     selector: string,

@@ -14,6 +14,7 @@ import { prepareConsumer } from '../queue/consume.js';
 import type { QueueConsumer } from '../queue/consumer.js';
 import type { QueueHandler } from '../queue/job.js';
 import { queueReceive } from '../queue/receive.js';
+import { watchConsumer } from './consumer_watch.js';
 
 export type { QueueConsumer, QueueHandler };
 
@@ -64,9 +65,14 @@ export async function consume(
   const begin = checked('queue.receive', queue, () =>
     prepareConsumer(engine, encodeRoute(parseRoute, queueRoutes, queue), handler, settings),
   );
-  const definition = { order, start, since, types, exceptTypes, typePrefix, window, signal };
-  const create = () => streams.createConsumer(queue, selector, definition);
+  const given = { order, start, since, types, exceptTypes, typePrefix, window };
+  const create = () => streams.createConsumer(queue, selector, { ...given, signal });
   const until = engine.clock.now() + engine.limits.requestTimeoutMs;
   await persist(engine, signal, create, (error) => isUnsupported(error) || engine.clock.now() >= until);
-  return await engine.background(queueReceive, queue, () => begin(signal));
+  // The program may change its arrays and its date later.
+  const copies = { since: since && new Date(since), types: types?.slice(), exceptTypes: exceptTypes?.slice() };
+  const declared = { queue, selector, definition: { ...given, ...copies } };
+  const consumer = await engine.background(queueReceive, queue, () => begin(signal));
+  consumer.accompany((taking, report) => watchConsumer(engine, streams, declared, taking, report));
+  return consumer;
 }

@@ -35,8 +35,11 @@ export interface OneWay<Request> extends Named, Traits {
   readonly check: (subject: string) => void;
   readonly request: Codec<Request>;
   waitMs?(request: Request): number;
-  /** Returns a long poll that asks only for the rest of its wait, so that resending it does not prolong the call. */
-  afterWaiting?(request: Request, ms: number): Request;
+  /**
+   * Returns a long poll that asks only for the rest of its wait, so that resending it does not prolong the call. The
+   * whole number `knownMs` is added to its option `knownFor`, if it has one.
+   */
+  afterWaiting?(request: Request, ms: number, knownMs: number): Request;
   /** Returns the capabilities that a broker must have for a request. */
   readonly needs?: (request: Request) => bigint;
 }

@@ -1,8 +1,8 @@
 import { type Channel, follow } from '../base/channel.js';
 import { type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
-import { codeOf, failure, hide, invalid, isUnsent, named, overloaded } from '../base/failures.js';
-import type { Backoff, Named, Operation } from '../base/operation.js';
+import { codeOf, failure, hide, invalid, isLost, isUnsent, named, overloaded } from '../base/failures.js';
+import { type Backoff, type Named, needsOf, type Operation } from '../base/operation.js';
 import { callHook, type FitzEvent, type Hooks, type OperationInfo } from '../base/telemetry.js';
 import {
   reconnectBackoff,
@@ -32,6 +32,13 @@ type TicketSource = (main: Session, signal: AbortSignal) => Promise<string | und
  * hammered (W-27).
  */
 const failoverSessionMs = 1000;
+
+/** Returns the rest of a long poll that began so long ago. It states that time too, unless the broker is too old. */
+function restOf<Q, A>(session: Session, op: Operation<Q, A>, request: Q, ms: number): Q {
+  const after = (knownMs: number): Q => op.afterWaiting?.(request, ms, knownMs) ?? request;
+  const rest = after(Math.floor(ms));
+  return session.offers(needsOf(op, rest)) ? rest : after(0);
+}
 
 /** What an engine needs from the layers above it. */
 export interface Wiring {
@@ -433,20 +440,24 @@ export class Engine {
 
   /**
    * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
-   * reason that passes (errors.md section 2).
+   * reason that passes (errors.md section 2). If it is a long poll, it outlasts any outage until its wait is over (Q-72).
    */
   async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal, more?: Follow): Promise<A> {
-    let firstAt: number | undefined; // of a long poll
-    for (let attempt = 1; ; ) {
+    const waitMs = (op.afterWaiting && op.waitMs?.(request)) ?? 0;
+    const began = waitMs > 0 ? this.clock.now() : 0;
+    const leftMs = (): number => (waitMs > 0 ? Math.max(began + waitMs - this.clock.now(), 0) : 0);
+    for (let attempt = 1, delayed = this.usable === undefined; ; delayed = true) {
       try {
-        const session = await this.ready(signal, () => encode(op, request).length);
-        if (op.afterWaiting === undefined) return await session.exchange(op, request, signal, more);
-        const now = this.clock.now();
-        firstAt ??= now;
-        return await session.exchange(op, op.afterWaiting(request, now - firstAt), signal, more);
+        const session = await this.ready(signal, () => encode(op, request).length, leftMs());
+        const rest = delayed && waitMs > 0 ? restOf(session, op, request, this.clock.now() - began) : request;
+        return await session.exchange(op, rest, signal, more);
       } catch (error) {
         signal?.throwIfAborted(); // its reason may look like a failure that passes
         if (isUnsent(error)) continue;
+        if (isLost(error) && leftMs() > 0) {
+          attempt = 1;
+          continue; // the next session follows the backoff of reconnecting
+        }
         const again = error instanceof FitzError && (error.retry === 'backoff' || error.retry === 'reconnect');
         if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
       }

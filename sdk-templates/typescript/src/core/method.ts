@@ -22,6 +22,14 @@ export function checked<T>(operation: OperationName, route: string, read: () => 
   }
 }
 
+const backgroundSignals: WeakSet<AbortSignal> = /* @__PURE__ */ new WeakSet();
+
+/** Marks a signal, so that the hooks see a generated method that gets it as the SDK's own request. */
+export function inBackground(signal: AbortSignal): AbortSignal {
+  backgroundSignals.add(signal);
+  return signal;
+}
+
 /** Carries out an operation of one request, in whatever session the client has. The request is made at once. */
 export function ask<Q, A>(
   engine: Engine,
@@ -30,7 +38,8 @@ export function ask<Q, A>(
   make: () => Q,
   signal: AbortSignal | undefined,
 ): Promise<A> {
-  return engine.operation(op, route, () => engine.exchange(op, make(), signal));
+  const background = signal !== undefined && backgroundSignals.has(signal);
+  return engine.operation(op, route, () => engine.exchange(op, make(), signal), background);
 }
 
 /** Returns undefined for zero, false and anything empty, which stand for an option that is not set. */

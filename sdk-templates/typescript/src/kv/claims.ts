@@ -3,13 +3,14 @@
 import { onAbort, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed, codeOf, failure, isTransient, isUnsent, isUnsupported } from '../base/failures.js';
-import { quoteKey } from '../base/logging.js';
+import { quote, quoteKey } from '../base/logging.js';
 import type { Named } from '../base/operation.js';
+import { replacesLog } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
 import type { Service } from '../core/service.js';
-import { waitOf } from '../core/session.js';
+import { decode, type Session, waitOf } from '../core/session.js';
 import { retryBackoff } from '../gen/defaults.js';
-import { kvRelease } from '../gen/kv.js';
+import { kvPermanent, kvRelease } from '../gen/kv.js';
 
 /** A key with the random ID under which this client holds it, or may hold it. */
 export interface Claim {
@@ -41,6 +42,7 @@ export function aboutKey<E>({ route, key }: Claim, { name }: Named, error: E): E
 export class Claims implements Service {
   static readonly id = 'claims';
 
+  readonly types: readonly number[] = [kvPermanent.type];
   readonly held: Set<Granted> = new Set();
   /** Aborts when the client closes, while its session can still carry CANCEL and RELEASE. */
   readonly closing: AbortController = new AbortController();
@@ -59,6 +61,15 @@ export class Claims implements Service {
 
   opened(): void {
     for (const key of this.held) key.renewNow();
+  }
+
+  /** Warns that a key which this client held or waits for has no holder and no time to live (K-65). */
+  received(_session: Session, _type: number, value: Uint8Array): boolean {
+    const { concreteRoute: route, key } = decode(kvPermanent, value, 'a warning about a key');
+    const warning = 'fitz: key is permanent: nobody can hold it until it is deleted';
+    this.#engine.event({ name: 'fitz.kv.key_permanent', route });
+    if (!replacesLog(this.#engine.hooks)) console.warn(`${warning}: route=${quote(route)} key=${quoteKey(key)}`);
+    return true;
   }
 
   timeLeftMs(): number {

@@ -34,26 +34,34 @@ function copy(pair: KvPair): KvPair {
 /** The keys of a watched prefix. The differences that it returns are in key order, and share no memory with it. */
 export class View {
   readonly #pairs: Map<string, KvPair> = new Map();
+  readonly #staged: Map<string, { readonly key: Uint8Array; readonly pair?: KvPair }> = new Map(); // no pair: absent
 
-  /** Sets some keys and removes others. The cost does not depend on the size of the view. */
-  apply(pairs: readonly KvPair[], removed: readonly Uint8Array[]): KvChange[] {
+  /**
+   * Sets some keys and removes others, at a cost that does not depend on the size of the view. A page with `more` may
+   * end within a transaction, so it takes effect only with the last page, and a later page wins.
+   */
+  apply(pairs: readonly KvPair[], removed: readonly Uint8Array[], more = false): KvChange[] {
+    for (const key of removed) this.#staged.set(nameOf(key), { key });
+    for (const pair of pairs) this.#staged.set(nameOf(pair.key), { key: pair.key, pair });
+    if (more) return [];
     const changes: KvChange[] = [];
-    for (const key of removed) {
-      if (this.#pairs.delete(nameOf(key))) changes.push({ key: key.slice(), value: new Uint8Array(), deleted: true });
-    }
-    for (const pair of pairs) {
-      const name = nameOf(pair.key);
+    for (const [name, { key, pair }] of this.#staged) {
       const old = this.#pairs.get(name);
-      if (old !== undefined && !differs(old, pair)) continue;
-      this.#pairs.set(name, copy(pair));
-      changes.push({ ...copy(pair), deleted: false });
+      if (pair === undefined) {
+        if (this.#pairs.delete(name)) changes.push({ key: key.slice(), value: new Uint8Array(), deleted: true });
+      } else if (old === undefined || differs(old, pair)) {
+        this.#pairs.set(name, copy(pair));
+        changes.push({ ...copy(pair), deleted: false });
+      }
     }
+    this.#staged.clear();
     checkViewSize(this.#pairs.size);
     return changes.sort((a, b) => compare(a.key, b.key));
   }
 
-  /** Makes the view equal to a scan. */
+  /** Makes the view equal to a scan, which is newer than the staged pages. */
   replace(pairs: readonly KvPair[]): KvChange[] {
+    this.#staged.clear();
     const present = new Set(pairs.map(({ key }) => nameOf(key)));
     const removed: Uint8Array[] = [];
     for (const [name, { key }] of this.#pairs) if (!present.has(name)) removed.push(key);

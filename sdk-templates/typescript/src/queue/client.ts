@@ -8,6 +8,7 @@ import { queueBatchMax } from '../gen/bounds.js';
 import { queueFeed, queueNotify } from '../gen/queue.js';
 import { QueueMethods } from '../gen/queue_methods.js';
 import { queueRoutes } from '../gen/routes.js';
+import { Capability } from '../gen/session.js';
 import { type ConsumeOptions, prepareConsumer } from './consume.js';
 import type { QueueConsumer } from './consumer.js';
 import { fetchBodies } from './fetch.js';
@@ -15,6 +16,7 @@ import type { QueueHandler } from './job.js';
 import { type QueueMessage, receiveDefaults, reservationOf, secondMs } from './message.js';
 import { Outbox, type OutboxOptions } from './outbox.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
+import { QueueService } from './service.js';
 
 /** Options of `receive`. */
 export interface ReceiveOptions extends CallOptions {
@@ -49,6 +51,11 @@ export class QueueClient extends QueueMethods {
     this.#engine = engine;
   }
 
+  /** Whether the broker of the latest session knows the option `defaultKeepFinishedMs`. @internal */
+  get takesDefaultKeep(): boolean {
+    return this.#engine.offers(Capability.jobEndings);
+  }
+
   /**
    * Reserves the next messages of the queues that match a selector. It returns none when the wait is over. The caller
    * completes each message, and extends it when the work takes longer; `consume` does both.
@@ -62,6 +69,7 @@ export class QueueClient extends QueueMethods {
       units('waitMs', waitMs, secondMs);
       checkSubject(queueReceive, selector);
       reservationOf(reservationMs);
+      this.#engine.service(QueueService); // or the recall of a received message would count as an unknown record
       // A wait that is longer than one request can have takes several (Q-31).
       for (let left = waitMs; ; ) {
         const session = await this.#engine.ready(signal);

@@ -1,4 +1,5 @@
 import { orAbort } from '../base/clock.js';
+import { cutText } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, invalid, isTransient, isUnsent, named } from '../base/failures.js';
 import { toJSON } from '../base/stringify.js';
@@ -8,9 +9,9 @@ import { checked, copyOf, decodeInstant } from '../core/method.js';
 import { type CallOptions, checkSeconds } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
-import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
+import { queueProgressBytesMax, queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import type { CommitPartComplete } from '../gen/commit.js';
-import { queueReservationMs } from '../gen/defaults.js';
+import { queueReservationMs, queueUndecodableAttempts } from '../gen/defaults.js';
 import {
   type QueueDelivery,
   QueueOutcome,
@@ -51,6 +52,12 @@ export interface RetryOptions extends CallOptions {
    * the broker's backoff, which grows with the message's attempts.
    */
   readonly delayMs?: number | undefined;
+  /**
+   * Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
+   * becomes a dead letter after an hour of such retries (queue_undecodable_ms), or at its 24th attempt if the broker
+   * lacks the capability job_endings. The default is false.
+   */
+  readonly undecodable?: boolean | undefined;
 }
 
 /** The consumer's side of a message that has a handler. */
@@ -100,6 +107,7 @@ export class QueueMessage {
   #completing = false; // COMPLETE is in flight
   #givenUp = false; // a later session releases it
   #result: Uint8Array | undefined;
+  #resultError: Error | undefined;
 
   /** @internal */
   constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array, files: Files, index: number) {
@@ -131,6 +139,11 @@ export class QueueMessage {
   /** The outcome `complete`, with the result. @internal */
   get completion(): QueueSettlement {
     return completionOf(this.#delivery, this.#result);
+  }
+
+  /** Why `setResult` last could not take a result. @internal */
+  get resultError(): Error | undefined {
+    return this.#resultError;
   }
 
   /** Whether it has a large body that must be fetched before the program sees it. @internal */
@@ -168,23 +181,32 @@ export class QueueMessage {
    * message's completion or commit, and with no other outcome. The result outlasts the job only with `keepFinishedMs`.
    *
    * It throws `config.invalid` above 16 KiB (queue_result_bytes_max), `conn.unsupported` if the broker lacks the
-   * capability job_control, and `handle.stale` once the delivery has an outcome.
+   * capability job_control, and `handle.stale` once the delivery has an outcome. If one of the first two errors escapes
+   * a handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
    */
   setResult(body: Uint8Array | string): void {
-    this.#result = checked('queue.settle', this.route, () => {
-      this.#session.engine.require(Capability.jobControl);
-      const result = copyOf(body, 'result');
-      checkResult(this.#session, this.route, result);
-      this.#checkUnsettled(true);
-      return result;
-    });
+    try {
+      this.#result = checked('queue.settle', this.route, () => {
+        this.#session.engine.require(Capability.jobControl);
+        const result = copyOf(body, 'result');
+        checkResult(this.#session, this.route, result);
+        this.#checkUnsettled(true);
+        return result;
+      });
+    } catch (error) {
+      if (error instanceof FitzError && error.code !== 'handle.stale') this.#resultError = error;
+      throw error;
+    }
   }
 
   /**
    * Reports how far the job has come, and returns when the broker has answered. `get` returns the last report until the
-   * reservation ends. The text has at most 256 bytes (queue_progress_bytes_max). It rejects with the errors of
-   * `setResult`, and with the broker's error if the reservation has expired or the job is gone. In a handler, a lost
-   * connection or a transient error is only reported, as `fitz.queue.request_failed`.
+   * reservation ends. The text is cut to 256 bytes (queue_progress_bytes_max) at a character boundary.
+   *
+   * It rejects with `handle.stale` once the delivery has an outcome, with `conn.unsupported` if the broker lacks the
+   * capability job_control, and with the broker's error if the reservation has expired or the job is gone. In a
+   * handler, a lost connection, a transient error or the missing capability is only reported, as
+   * `fitz.queue.request_failed`.
    */
   async progress(text: string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#session;
@@ -198,11 +220,11 @@ export class QueueMessage {
         if (typeof text !== 'string') throw invalid('progress must be a string');
         this.#checkUnsettled(false);
         valid = true;
-        return session.exchange(queueProgress, { ...this.#key, progress: text }, signal);
+        const progress = cutText(text.toWellFormed(), queueProgressBytesMax);
+        return session.exchange(queueProgress, { ...this.#key, progress }, signal);
       });
     } catch (error) {
-      const passes = (isTransient(error) || isUnsent(error)) && codeOf(error) !== 'conn.unsupported';
-      if (handling === undefined || !valid || !passes) throw error;
+      if (handling === undefined || !valid || !(isTransient(error) || isUnsent(error))) throw error;
       handling.reportFailure(error);
     }
   }
@@ -239,7 +261,7 @@ export class QueueMessage {
   #releaseIfStale(): void {
     if (this.#session.over === undefined || this.#givenUp) return;
     this.#givenUp = true;
-    releaseDeliveries(this.#session, this.route, [this.#delivery]);
+    releaseDeliveries(this.#session, this.route, [this.#delivery], (seen) => settlementOf(seen, QueueOutcome.release));
   }
 
   /**
@@ -247,11 +269,16 @@ export class QueueMessage {
    * dead letter if it has no attempts left. A reason is cut to 1,024 bytes (queue_reason_bytes_max).
    */
   retry(reason: string, options: RetryOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'signal'], this.#session.engine);
-    const { delayMs = 0, signal } = options;
-    return this.#settle(signal, () =>
-      settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined),
-    );
+    checkOptions(options, ['delayMs', 'undecodable', 'signal'], this.#session.engine);
+    const { delayMs = 0, undecodable, signal } = options;
+    return this.#settle(signal, () => {
+      const retry = settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined);
+      if (!undecodable) return retry;
+      if (this.#session.offers(Capability.jobEndings)) return { ...retry, undecodable: true };
+      // This broker would retry it forever (Q-90).
+      const exhausted = this.maxAttempts === undefined && this.attempt >= queueUndecodableAttempts;
+      return exhausted ? settlementOf(this.#delivery, QueueOutcome.reject, reason) : retry;
+    });
   }
 
   /** Makes the message a dead letter with this reason, however many attempts it has left. */

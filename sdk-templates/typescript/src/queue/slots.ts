@@ -1,11 +1,11 @@
 import { expiry } from '../base/expiry.js';
 import { queueBatchMax } from '../gen/bounds.js';
-import { queueKeepAfterMs } from '../gen/defaults.js';
+import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome } from '../gen/queue.js';
 import { Job, type Workshop } from './job.js';
 import type { Reserved } from './renewal.js';
 import { reportHandler } from './reporter.js';
-import { settlementOf } from './settle.js';
+import { settlementOf, unstartedRelease } from './settle.js';
 
 /** The running handlers of a consumer, and the buffer of messages that wait for one. */
 export class Slots {
@@ -55,7 +55,7 @@ export class Slots {
       if (full) return alarm.set(releaseAt);
       this.#buffer.shift();
       if (now >= expiry(next.reservedAt, next.reservedMs)) this.#release(next);
-      else if (this.#hogs(next)) this.#retryUnstarted(next);
+      else if (this.#hogs(next)) this.#passOver(next);
       else this.#start(new Job(this.#shop, next, now));
     }
   }
@@ -73,10 +73,16 @@ export class Slots {
     return runs.length * 2 >= this.#concurrency;
   }
 
-  #retryUnstarted({ session, message }: Reserved): void {
+  /** Uses an attempt, as one more timeout would, but never the last: that is left to a consumer that starts it. */
+  #passOver({ session, message }: Reserved): void {
     const { engine, outcomes } = this.#shop;
     const error = new Error('earlier runs of this job have not returned');
-    outcomes.add(session, message.route, settlementOf(message.delivery, QueueOutcome.retry, error.message));
+    const { attempt, maxAttempts = Number.POSITIVE_INFINITY, delivery } = message;
+    const settlement =
+      attempt < maxAttempts
+        ? settlementOf(delivery, QueueOutcome.retry, error.message)
+        : settlementOf(delivery, QueueOutcome.snooze, '', BigInt(queueTimeoutGraceMs));
+    outcomes.add(session, message.route, settlement);
     reportHandler(engine, message, error);
   }
 
@@ -86,9 +92,19 @@ export class Slots {
 
   /** Releases the buffered messages of a session that has ended. The broker still holds exclusive ones. */
   releaseLost(): void {
+    this.#releaseIf(({ session }) => session.over !== undefined);
+  }
+
+  /** Cancels the handlers of cancelled jobs, and releases the buffered ones, which frees their groups. */
+  recall(ids: ReadonlySet<bigint>): void {
+    for (const job of this.running) if (ids.has(job.message.id)) job.recall();
+    this.#releaseIf(({ message }) => ids.has(message.id));
+  }
+
+  #releaseIf(unwanted: (reserved: Reserved) => boolean): void {
     for (const reserved of this.#buffer.splice(0)) {
-      if (reserved.session.over === undefined) this.#buffer.push(reserved);
-      else this.#release(reserved);
+      if (unwanted(reserved)) this.#release(reserved);
+      else this.#buffer.push(reserved);
     }
   }
 
@@ -102,6 +118,6 @@ export class Slots {
   }
 
   #release({ session, message }: Reserved): void {
-    this.#shop.outcomes.add(session, message.route, settlementOf(message.delivery, QueueOutcome.release));
+    this.#shop.outcomes.add(session, message.route, unstartedRelease(message.delivery));
   }
 }

@@ -20,15 +20,26 @@ export type TypedHandler<T, R = unknown> = (
 
 const operation = 'queue.process';
 
+/** How a handle's consumers read jobs and write results. */
+interface Decoding<T, R> {
+  readonly jobs: Payload<T>;
+  readonly results?: Payload<R> | undefined;
+  /** A job that does not decode becomes a dead letter at once. */
+  readonly rejectUndecodable: boolean;
+}
+
 /** Returns the handler that decodes each job, and stores its result if there is a type for that. */
-export function handlerOf<T, R>(handler: TypedHandler<T, R>, jobs: Payload<T>, results?: Payload<R>): QueueHandler {
+export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<T, R>): QueueHandler {
+  const { jobs, results, rejectUndecodable } = decoding;
   checkHandler(handler);
   const handle = async (message: QueueMessage, signal?: AbortSignal): Promise<void> => {
     let value: T;
     try {
       value = await jobs.decode(message.body, { operation, route: message.route });
     } catch (error) {
-      return await deadLetter(message, error);
+      if (rejectUndecodable) return await deadLetter(message, error);
+      await message.retry(reasonOf(error), { undecodable: true });
+      throw error; // so that the consumer logs it
     }
     const result = await handler(value, message, signal as AbortSignal);
     if (results !== undefined) await storeResult(message, signal, results, result as R);
@@ -75,7 +86,11 @@ function hasOutcome(message: QueueMessage): boolean {
 
 /** Rejects a job that no retry can repair. The error is thrown on, so that the consumer logs it. */
 async function deadLetter(message: QueueMessage, error: unknown): Promise<never> {
-  const { code, text } = error as FitzError;
-  await message.reject(`${code}: ${text}`);
+  await message.reject(reasonOf(error));
   throw error;
+}
+
+function reasonOf(error: unknown): string {
+  const { code, text } = error as FitzError;
+  return `${code}: ${text}`;
 }

@@ -1,6 +1,5 @@
 import { stringifiable } from '../base/stringify.js';
 import type { Client } from '../exports.js';
-import { resultKeepMs } from '../gen/defaults.js';
 import {
   type ConsumeOptions,
   type QueueClient,
@@ -18,6 +17,7 @@ import {
 } from '../queue.js';
 import type { PayloadType } from './codec.js';
 import { handlerOf, type TypedHandler } from './jobs.js';
+import { type Keeper, sendKeeping } from './keeping.js';
 import { Payload } from './payload.js';
 
 export type { TypedHandler };
@@ -43,61 +43,75 @@ export function typedQueue<T, R>(
   job?: PayloadType<T>,
   result?: PayloadType<R>,
 ): TypedQueue<T, R> {
-  return new TypedQueue(client, route, job, result);
+  const results = result === undefined ? undefined : new Payload(route, result);
+  return new TypedQueue(queue(client), route, new Payload(route, job), results);
 }
 
 /**
- * A queue with jobs of type T and results of type R. With a result type, a job that is sent without `keepFinishedMs`
- * keeps its record for a day (result_keep).
+ * A queue with jobs of type T and results of type R. With a result type, a job that it sends keeps its record for a
+ * day (result_keep), unless the job or the queue's policy has `keepFinishedMs`.
  */
 export class TypedQueue<T, R = unknown> {
   readonly route: string;
   readonly #queues: QueueClient;
   readonly #jobs: Payload<T>;
   readonly #results: Payload<R> | undefined;
+  #rejectUndecodable = false;
 
   /** @internal */
-  constructor(client: Client, route: string, job: PayloadType<T> | undefined, result: PayloadType<R> | undefined) {
+  constructor(queues: QueueClient, route: string, jobs: Payload<T>, results: Payload<R> | undefined) {
     this.route = route;
-    this.#queues = queue(client);
-    this.#jobs = new Payload(route, job);
-    this.#results = result === undefined ? undefined : new Payload(route, result);
+    this.#queues = queues;
+    this.#jobs = jobs;
+    this.#results = results;
+  }
+
+  /**
+   * Returns a copy of the handle whose consumers make a dead letter of a job that does not decode at once, instead of
+   * leaving it to a newer worker.
+   */
+  withRejectUndecodable(): TypedQueue<T, R> {
+    const copy = new TypedQueue(this.#queues, this.route, this.#jobs, this.#results);
+    copy.#rejectUndecodable = true;
+    return copy;
   }
 
   /** Stores a job, and returns its ID once it is durable. */
   send(value: T, options: SendOptions = {}): Promise<bigint> {
-    const all = { ...this.#keeping(options), signal: options.signal };
+    const all = { ...options, signal: options.signal };
     return this.#jobs.write(value, { operation: 'queue.send' }, all.signal, (body) =>
-      this.#queues.send(this.route, body, all),
+      this.#keeping((keep) => this.#queues.send(this.route, body, keep(all))),
     );
   }
 
   /** Is `send` that also reports whether the job was a duplicate. */
   submit(value: T, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
-    const all = { ...this.#keeping(options), signal: options.signal };
+    const all = { ...options, signal: options.signal };
     return this.#jobs.write(value, { operation: 'queue.submit' }, all.signal, (body) =>
-      this.#queues.submit(this.route, body, all),
+      this.#keeping((keep) => this.#queues.submit(this.route, body, keep(all))),
     );
   }
 
   /** Stores jobs, all or none. Each entry has its value as `body`. */
   async sendMany(entries: readonly QueueEntry<T>[], options: SendManyOptions = {}): Promise<QueueReceipt> {
-    const kept = entries.map((entry) => this.#keeping(entry));
-    return this.#jobs.inOrder(this.#jobs.encodeEntries(kept, 'queue.send_many'), options.signal, (encoded) =>
-      this.#queues.sendMany(this.route, encoded, options),
+    return this.#jobs.inOrder(this.#jobs.encodeEntries(entries, 'queue.send_many'), options.signal, (encoded) =>
+      this.#keeping((keep) => this.#queues.sendMany(this.route, encoded.map(keep), options)),
     );
   }
 
-  #keeping<O extends Pick<SendOptions, 'keepFinishedMs'>>(options: O): O {
-    return this.#results ? { ...options, keepFinishedMs: options.keepFinishedMs ?? resultKeepMs } : options;
+  #keeping<A>(send: (keep: Keeper) => Promise<A>): Promise<A> {
+    return this.#results ? sendKeeping(this.#queues, send) : send((options) => options);
   }
 
   /**
-   * Starts a consumer. A job that does not decode becomes a dead letter whose reason names the field, and is logged like
-   * a handler's failure. So does a job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max).
+   * Starts a consumer. A job that does not decode is logged and retried like a handler's failure, with a reason that
+   * names the field, so that a newer worker can take it. Without a limit of attempts it becomes a dead letter after an
+   * hour of that (queue_undecodable_ms). A job whose result does not encode or exceeds 16 KiB (queue_result_bytes_max)
+   * becomes a dead letter at once.
    */
   async consume(handler: TypedHandler<T, R>, options: ConsumeOptions = {}): Promise<QueueConsumer> {
-    return this.#queues.consume(this.route, handlerOf(handler, this.#jobs, this.#results), options);
+    const decoding = { jobs: this.#jobs, results: this.#results, rejectUndecodable: this.#rejectUndecodable };
+    return this.#queues.consume(this.route, handlerOf(handler, decoding), options);
   }
 
   /** Returns the state, progress and result of a job. */
@@ -117,7 +131,7 @@ export class TypedQueue<T, R = unknown> {
     return stringifiable({ ...record, result });
   }
 
-  /** Returns the body of a job, for a commit or an outbox. Set `keepFinishedMs` there to keep its result. */
+  /** Returns the body of a job, for a commit or an outbox. Set `defaultKeepFinishedMs` there to keep its result. */
   async encode(value: T): Promise<Uint8Array> {
     return this.#jobs.encode(value, {});
   }

@@ -28,7 +28,7 @@ export interface TypedReader<T> extends AsyncIterable<TypedRecord<T>>, Pick<Stre
 
 /** Returns the handle of a log whose records have a type. A handle that only reads may have a selector as its route. */
 export function typedStream<T>(client: Client, route: string, type?: PayloadType<T>): TypedStream<T> {
-  return new TypedStream(client, route, type);
+  return new TypedStream(stream(client), route, new Payload(route, type));
 }
 
 /** A log with records of type T. */
@@ -36,12 +36,23 @@ export class TypedStream<T> {
   readonly route: string;
   readonly #streams: StreamClient;
   readonly #payload: Payload<T>;
+  #rejectUndecodable = false;
 
   /** @internal */
-  constructor(client: Client, route: string, type: PayloadType<T> | undefined) {
+  constructor(streams: StreamClient, route: string, payload: Payload<T>) {
     this.route = route;
-    this.#streams = stream(client);
-    this.#payload = new Payload(route, type);
+    this.#streams = streams;
+    this.#payload = payload;
+  }
+
+  /**
+   * Returns a copy of the handle whose consumers make a dead letter of a record that does not decode at once, instead
+   * of leaving it to a newer worker.
+   */
+  withRejectUndecodable(): TypedStream<T> {
+    const copy = new TypedStream(this.#streams, this.route, this.#payload);
+    copy.#rejectUndecodable = true;
+    return copy;
   }
 
   /** Stores records, all or none, and returns the offset of the first. Each entry has its value as `body`. */
@@ -79,10 +90,11 @@ export class TypedStream<T> {
 
   /**
    * Runs a handler for each record, and shares the work with every process that names the same queue. A record that
-   * does not decode becomes a dead letter of that queue.
+   * does not decode is retried like such a job of a typed queue, and holds up the records that are ordered after it.
    */
   async consume(queue: string, handler: TypedHandler<T>, options: StreamConsumeOptions = {}): Promise<QueueConsumer> {
-    return this.#streams.consume(this.route, queue, handlerOf(handler, this.#payload), options);
+    const decoding = { jobs: this.#payload, rejectUndecodable: this.#rejectUndecodable };
+    return this.#streams.consume(this.route, queue, handlerOf(handler, decoding), options);
   }
 
   /** Returns the body of a record, for a commit or a writer. */

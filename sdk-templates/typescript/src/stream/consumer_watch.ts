@@ -1,0 +1,51 @@
+// Notices when the stream consumer that feeds a queue consumer is gone (S-97).
+
+import { FitzError } from '../base/error.js';
+import type { Engine } from '../core/engine.js';
+import { inBackground } from '../core/method.js';
+import { streamConsumerWaitSecsMax } from '../gen/bounds.js';
+import { gapBackoff } from '../gen/defaults.js';
+import type { ErrorCode } from '../gen/errors.js';
+import { Capability } from '../gen/session.js';
+import type { StreamCreateConsumerOptions, StreamMethods } from '../gen/stream_methods.js';
+
+/** The errors after which no record will arrive any more. */
+const fatal: readonly ErrorCode[] = ['stream.consumer_not_found', 'stream.consumer_conflict', 'stream.invalid_setting'];
+
+/** A stream consumer as it was created. */
+export interface Declared {
+  readonly queue: string;
+  readonly selector: string;
+  readonly definition: StreamCreateConsumerOptions;
+}
+
+/**
+ * Keeps one WATCH_CONSUMER in flight, with which the broker creates the consumer again in other data. It rejects when
+ * the signal aborts, or when the consumer is gone for good. `report` gets the broker's other errors.
+ */
+export async function watchConsumer(
+  engine: Engine,
+  streams: StreamMethods,
+  { queue, selector, definition }: Declared,
+  signal: AbortSignal,
+  report: (error: unknown) => void,
+): Promise<never> {
+  const options = { ...definition, signal: inBackground(signal) };
+  let receipt: Uint8Array | undefined;
+  for (let failures = 0; ; failures++) {
+    try {
+      // A broker without the capability may be upgraded.
+      while (engine.offers(Capability.consumerWatch)) {
+        receipt = await streams.watchConsumer(queue, selector, streamConsumerWaitSecsMax * 1000, {
+          ...options,
+          receipt,
+        });
+        failures = 0;
+      }
+    } catch (error) {
+      if (!(error instanceof FitzError) || fatal.includes(error.code)) throw error;
+      if (error.fromBroker) report(error);
+    }
+    await engine.pause(engine.delay(gapBackoff, failures), signal);
+  }
+}
