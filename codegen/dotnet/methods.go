@@ -214,6 +214,9 @@ func (f *file) wait(op *descriptor.Operation) {
 	}
 	f.P("        Parks = true,")
 	f.P("        Wait = request => Units.Time(%s, %d),", units, op.Wait.Milliseconds())
+	if !op.ReadOnly { // only a read is resent
+		return
+	}
 	least := "0"
 	if op.Wait.Min != nil {
 		least = op.Wait.Min.Literal()
@@ -224,6 +227,10 @@ func (f *file) wait(op *descriptor.Operation) {
 		shorter = fmt.Sprintf("request.%s is null ? request : %s", wireProperty(op.Wait), shorter)
 	}
 	f.P("        Shorten = (request, rest) => %s,", shorter)
+	if field := op.KnownFor(); field != nil {
+		f.P("        AddWaited = (request, waited) => request with { %[1]s = (request.%[1]s ?? 0) + waited },",
+			wireProperty(field))
+	}
 }
 
 // needs writes which capabilities a request of an operation needs, if it can need any.

@@ -39,6 +39,7 @@ internal sealed record Arguments
     public string Type { get; init; } = "";
     public string TypePrefix { get; init; } = "";
     public string Reason { get; init; } = "";
+    public bool Undecodable { get; init; }
     public string Text { get; init; } = "";
     public string Cron { get; init; } = "";
     public string[] Types { get; init; } = [];

@@ -194,6 +194,7 @@ internal static partial class Commands
             HeldKey held = call.Handle<HeldKey>();
             return WithState(new() { ["version"] = Text(held.Version) }, held.State, held.Remaining, held.Lost);
         }),
+        ["kv.set_value"] = Done(call => call.Handle<HeldKey>().SetValueAsync(Body(call), call.CancellationToken)),
         ["kv.release"] = Done(call => call.Handle<HeldKey>().ReleaseAsync(call.CancellationToken)),
         ["kv.set"] = SetAsync,
         ["kv.delete_if"] = Done(call => call.Client.Kv.DeleteIfAsync(
@@ -213,7 +214,9 @@ internal static partial class Commands
         ["queue.set_result"] = Done(call => Message(call).SetResult(Body(call))),
         ["queue.progress"] = Done(call => Message(call).ProgressAsync(call.Args.Text, call.CancellationToken)),
         ["queue.retry"] = Done(call => Message(call).RetryAsync(
-            call.Args.Reason, new() { Delay = Arguments.Time(call.Args.DelayMs) }, call.CancellationToken)),
+            call.Args.Reason,
+            new() { Delay = Arguments.Time(call.Args.DelayMs), Undecodable = call.Args.Undecodable },
+            call.CancellationToken)),
         ["queue.reject"] = Done(call => Message(call).RejectAsync(call.Args.Reason, call.CancellationToken)),
         ["queue.snooze"] = Done(call =>
             Message(call).SnoozeAsync(Arguments.Time(call.Args.DelayMs), call.CancellationToken)),

@@ -83,7 +83,8 @@ internal sealed class Driver
     {
         const string Features =
             "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls"
-            + " notice rpc kv queue stream schedule transfer levels workers kv_control stream_control opentelemetry";
+            + " notice rpc kv queue stream schedule transfer levels workers kv_control stream_control opentelemetry"
+            + " kv_updates";
         return new()
         {
             ["ev"] = ev,

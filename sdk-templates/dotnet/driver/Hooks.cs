@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Fitzwire.Driver;
 
-/// <summary>Emits the queue and outbox events of a client, and writes its warnings to standard error.</summary>
+/// <summary>Emits the queue, outbox and KV events of a client, and writes its warnings to standard error.</summary>
 internal sealed class EventLogger(Call call) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)
@@ -18,7 +18,7 @@ internal sealed class EventLogger(Call call) : ILogger
         if (level >= LogLevel.Warning) Console.Error.WriteLine(format(state, error));
         if (level == LogLevel.Warning) return; // its event is a record of its own
         var fields = ((IEnumerable<KeyValuePair<string, object?>>)state!).ToDictionary();
-        if (fields["Name"] is not string name || name.Split('.') is not [_, "queue" or "outbox", _]) return;
+        if (fields["Name"] is not string name || name.Split('.') is not [_, "queue" or "outbox" or "kv", _]) return;
         var happened = new JsonObject { ["name"] = name };
         if (fields.GetValueOrDefault("Count") is long count and > 0) happened["count"] = count;
         call.Emit("client.event", happened);

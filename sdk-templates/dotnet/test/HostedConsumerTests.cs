@@ -77,6 +77,17 @@ public sealed class HostedConsumerTests : IAsyncLifetime
             job == Tea ? HandleAsync(message, cancellationToken) : throw new InvalidDataException();
     }
 
+    private sealed class Strict : IJobHandler<int>, IJobHandler<int, int>
+    {
+        public static bool RejectUndecodable => true;
+
+        public Task<int> HandleAsync(int job, QueueMessage message, CancellationToken cancellationToken) =>
+            Task.FromResult(job);
+
+        Task IJobHandler<int>.HandleAsync(int job, QueueMessage message, CancellationToken cancellationToken) =>
+            Task.CompletedTask;
+    }
+
     private sealed class Incomplete(Uri unregistered) : IJobHandler
     {
         public Task HandleAsync(QueueMessage message, CancellationToken cancellationToken) =>
@@ -103,6 +114,39 @@ public sealed class HostedConsumerTests : IAsyncLifetime
         for (int i = 0; i < 5; i++) Assert.True(units.Add(await _work.NextAsync()));
         await host.StopAsync();
         Assert.All(units, unit => Assert.True(unit.Disposed.Task.IsCompleted));
+    }
+
+    [Fact]
+    public async Task AHandlerCanMakeADeadLetterOfAJobThatDoesNotDecode()
+    {
+        string[] queues = [Jobs, "queue://a/b/results", "queue://a/b/records"];
+        _builder.Services
+            .AddFitzConsumer<Strict, int>(queues[0])
+            .AddFitzConsumer<Strict, int, int>(queues[1])
+            .AddFitzStreamConsumer<Strict, int>("stream://a/b/*", queues[2]);
+        using IHost host = _builder.Build();
+        await host.StartAsync();
+        foreach (string queue in queues)
+        {
+            QueueJobRecord job = await _client.Queue.WaitAsync(queue, await SendAsync(queue), Patience);
+            Assert.Equal((QueueJobState.Dead, 1U), (job.State, job.Attempts));
+        }
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task ADeletedStreamConsumerStopsTheHost()
+    {
+        _builder.Services.AddFitzStreamConsumer<Handler, Order>("stream://a/b/*", Jobs);
+        _work.Gate.SetResult();
+        using IHost host = _builder.Build();
+        await host.StartAsync();
+        FitzClient hosted = host.Services.GetRequiredService<FitzClient>(); // whose requests follow its first watch
+        await new TypedStream<Order>(hosted, "stream://a/b/c").AppendAsync([Tea]);
+        await _work.NextAsync();
+        await hosted.Stream.DeleteConsumerAsync(Jobs);
+        var error = await Assert.ThrowsAnyAsync<FitzException>(() => host.WaitForShutdownAsync().WaitAsync(Patience));
+        Assert.Equal(ErrorCodes.StreamConsumerNotFound, error.Code);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class JobControlTests : IAsyncLifetime
 
     public JobControlTests()
     {
-        _peer = new(_time) { Adds = Capability.JobControl };
+        _peer = new(_time) { Adds = Capability.JobControl | Capability.JobEndings };
         _peer.On(QueueEnqueue, send =>
         {
             _sends.Add(send);
@@ -94,10 +94,10 @@ public sealed class JobControlTests : IAsyncLifetime
     private async Task<QueueSettlement[]> SettledAsync() =>
         [.. (await _settles.Reader.ReadAsync().AsTask().WaitAsync(Schedules.Patience)).Settlements];
 
-    /// <summary>Replaces the broker by one without job control, and waits for the new session.</summary>
-    private Task RollBackAsync() => _time.UntilAsync(async () =>
+    /// <summary>Replaces the broker by one with fewer capabilities, and waits for the new session.</summary>
+    private Task RollBackAsync(Capability left = 0) => _time.UntilAsync(async () =>
     {
-        (_peer.Adds, _peer.Hold) = (0, null);
+        (_peer.Adds, _peer.Hold) = (left, null);
         _peer.Close();
         while (_client.Status.Sessions < 2) await _time.Delay(FromMilliseconds(10));
     });
@@ -177,6 +177,92 @@ public sealed class JobControlTests : IAsyncLifetime
             Fails(ErrorCodes.HandleStale, () => message.SetResult("late"));
             await FailsAsync(ErrorCodes.HandleStale, () => message.ProgressAsync("late"));
         }
+    }
+
+    [Theory]
+    [InlineData("itself", true)]
+    [InlineData("cause", true)]
+    [InlineData("aggregate", true)]
+    [InlineData("another", false)]
+    public async Task OnlyAnEscapedErrorOfSetResultMakesADeadLetter(string thrown, bool dead)
+    {
+        await _client.Queue.ConsumeAsync(Jobs, async (message, cancelled) =>
+        {
+            if (message.Id > 1) await Task.Delay(Timeout.Infinite, cancelled);
+            var error = Assert.Throws<ConfigException>(
+                () => message.SetResult(new byte[Bounds.QueueResultBytesMax + 1]));
+            throw thrown switch
+            {
+                "itself" => error,
+                "cause" => new IOException("export", error),
+                "aggregate" => new AggregateException(new IOException(), error),
+                _ => new IOException("the upload has failed"),
+            };
+        });
+        Assert.Equal(dead ? QueueOutcome.Reject : QueueOutcome.Retry, Assert.Single(await SettledAsync()).Outcome);
+    }
+
+    [Fact]
+    public async Task ProgressIsCutAtACharacterBoundary()
+    {
+        string? reported = null;
+        _peer.On(QueueProgress, progress =>
+        {
+            reported = progress.Progress;
+            return new();
+        });
+        await (await ReceiveAsync()).ProgressAsync("\ud800" + new string('é', Bounds.QueueProgressBytesMax));
+        Assert.Equal("\ufffd" + new string('é', (Bounds.QueueProgressBytesMax - 3) / 2), reported);
+    }
+
+    [Fact]
+    public async Task ATypedJobThatDoesNotDecodeIsRetriedAsUndecodable()
+    {
+        _peer.Hold = QueueSettle.Type;
+        await new Typed.TypedQueue<int>(_client, Jobs).ConsumeAsync((_, _, _) => Task.CompletedTask);
+        QueueSettlement outcome = Assert.Single(await SettledAsync());
+        Assert.Equal((QueueOutcome.Retry, true), (outcome.Outcome, outcome.Undecodable));
+        _peer.Refuse(QueueTake, ErrorCodes.QueueUnauthorized);
+        await RollBackAsync(Capability.JobControl);
+        Assert.Equal(outcome with { Undecodable = null }, Assert.Single(await SettledAsync()));
+    }
+
+    [Fact]
+    public async Task TheTypedKeepIsADefaultUnlessTheBrokerKnowsNone()
+    {
+        const ulong Day = 86_400_000;
+        List<(ulong?, ulong?)> entries = [];
+        _peer.On(QueueEnqueueBatch, batch =>
+        {
+            entries.AddRange(batch.Entries.Select(entry => (entry.KeepFinished, entry.DefaultKeepFinished)));
+            return new() { FirstId = 1, Duplicate = false };
+        });
+        var numbers = new Typed.TypedQueue<int, int>(_client, Jobs);
+        await SendAsync();
+        _peer.Adds = Capability.JobControl;
+        _peer.Close();
+        await _time.PassAsync(Zero);
+        await _time.UntilAsync(SendAsync); // the first call waits for the older broker
+        Assert.Equal(
+            [(null, Day), (null, 5), (Day, null), (5, null)],
+            _sends.Select(send => (send.KeepFinished, send.DefaultKeepFinished)));
+        Assert.Equal([(null, Day), (0, null), (Day, null), (0, null)], entries);
+
+        async Task SendAsync()
+        {
+            await numbers.SendAsync(1);
+            await numbers.SubmitAsync(2, new() { DefaultKeepFinished = FromMilliseconds(5) });
+            await numbers.SendManyAsync(
+                [3, 4], null, (job, entry) => job == 4 ? entry with { KeepFinished = Zero } : entry);
+        }
+    }
+
+    [Fact]
+    public async Task AMalformedRecallEndsTheSession()
+    {
+        await _peer.PushAsync(new WireRecord(Messages.QueueRecall.Type, new byte[1]).Encode());
+        await _time.PassAsync(Zero);
+        Assert.Equal(ErrorCodes.ProtocolViolation, Assert.IsAssignableFrom<FitzException>(_client.Status.Reason).Code);
     }
 
     [Fact]
@@ -260,6 +346,26 @@ public sealed class JobControlTests : IAsyncLifetime
         });
         Assert.Equal(QueueOutcome.Complete, Assert.Single(await SettledAsync()).Outcome);
         await _log.NextAsync(FitzTelemetry.QueueHandlerFailedEvent);
+    }
+
+    [Fact]
+    public async Task AWaitTellsOnlyABrokerWithJobEndingsHowLongItHasLasted()
+    {
+        List<ulong?> known = [];
+        _peer.On(QueueWait, wait =>
+        {
+            known.Add(wait.KnownFor);
+            return new() { Record = Unknown };
+        });
+        _peer.Hold = QueueWait.Type;
+        Task waiting = _client.Queue.WaitAsync(Jobs, 1, FromHours(1));
+        await _time.PassAsync(FromSeconds(1));
+        _peer.Close();
+        await _time.PassAsync(FromSeconds(2));
+        (_peer.Adds, _peer.Hold) = (Capability.JobControl, null);
+        _peer.Close();
+        await _time.UntilAsync(() => waiting);
+        Assert.True(known is [null, >= 1000 and <= 3000, null], string.Join(',', known));
     }
 
     [Fact]

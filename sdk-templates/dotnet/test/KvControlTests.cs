@@ -90,6 +90,26 @@ public sealed class KvControlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task APermanentKeyIsLogged()
+    {
+        await _peer.PushAsync(Messages.KvPermanent.Record(new() { ConcreteRoute = Route, Key = "leader"u8.ToArray() }));
+        Assert.Equal(
+            $"fitz.kv.key_permanent {Route} key is permanent: nobody can hold it until it is deleted: leader",
+            await _log.NextAsync(""));
+    }
+
+    [Fact]
+    public async Task AValueIsNotSentToABrokerThatWouldEndTheHold()
+    {
+        HeldKey held = await HoldAsync();
+        _peer.Close();
+        await _time.PassAsync(Zero);
+        Task set = held.SetValueAsync("new");
+        await FailsAsync(ErrorCodes.ConnUnsupported, () => _time.UntilAsync(() => set));
+        Assert.DoesNotContain(KvWrite.Type, _peer.Sent);
+    }
+
+    [Fact]
     public async Task AHoldEndsWithItsWaitWhileTheBrokerIsDown()
     {
         _peer.IsDown = true;
@@ -183,8 +203,10 @@ public sealed class KvControlTests : IAsyncLifetime
         Assert.Equal(1, await sum);
     }
 
-    [Fact]
-    public async Task ChangesCannotGrowAViewBeyondItsLimit()
+    [Theory]
+    [InlineData(null, Bounds.ObsViewItemsMax)]
+    [InlineData(true, 0)]
+    public async Task ChangesCannotGrowAViewBeyondItsLimit(bool? more, int yielded)
     {
         const int Page = 4000;
         int keys = 0;
@@ -196,6 +218,7 @@ public sealed class KvControlTests : IAsyncLifetime
             Cursor = [1],
             Reset = changes.Cursor.Length == 0,
             Pairs = [.. Enumerable.Range(0, changes.Cursor.Length * Page).Select(_ => Next())],
+            More = more,
             Removed = [],
         });
         int seen = 0;
@@ -207,7 +230,7 @@ public sealed class KvControlTests : IAsyncLifetime
                 Assert.InRange(seen, 0, Bounds.ObsViewItemsMax);
             }
         });
-        Assert.Equal(Bounds.ObsViewItemsMax, seen);
+        Assert.Equal(yielded, seen);
 
         Wire.KvPair Next() => new() { Key = BitConverter.GetBytes(keys++), Value = [] };
     }

@@ -71,9 +71,12 @@ internal sealed class Scripted(ManualTime time) : Transport
     public Task HeldAsync(int count) => _heldSoFar.Reader.ReadAllAsync().FirstAsync(held => held >= count).AsTask();
 
     /// <summary>Announces the latest request as parked, and waits for all that follows from it on the loop.</summary>
-    public Task ParkAsync() => time.Loop.Do(() =>
+    public Task ParkAsync() => time.Loop.Do(() => PushAsync(Messages.Parked.Record(new() { CorrelationId = _label })));
+
+    /// <summary>Sends a record that answers no request, and waits for all that follows from it on the loop.</summary>
+    public Task PushAsync(byte[] record) => time.Loop.Do(() =>
     {
-        _received.Writer.TryWrite(Messages.Parked.Record(new() { CorrelationId = _label }));
+        _received.Writer.TryWrite(record);
         return time.Loop.Idle();
     });
 

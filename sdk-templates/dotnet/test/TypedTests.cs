@@ -56,9 +56,29 @@ public sealed class TypedTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task AJobThatDoesNotDecodeIsADeadLetterThatNamesTheField()
+    public async Task ANewerWorkerTakesTheJobThatAnOlderCannotDecode()
     {
-        var orders = new TypedQueue<Order>(_client, Jobs);
+        var backoff = TimeSpan.FromMilliseconds(50);
+        await _client.Queue.ConfigureAsync(Jobs, new() { FirstBackoff = backoff, LongestBackoff = backoff });
+        await _client.Queue.SendAsync(Jobs, "\"two\"", new() { Group = "g" });
+        await _client.Queue.SendAsync(Jobs, "2", new() { Group = "g" });
+        int overtaken = 0;
+        QueueConsumer older =
+            await new TypedQueue<int>(_client, Jobs).ConsumeAsync((_, _, _) => Task.FromResult(++overtaken));
+        await _log.NextAsync("fitz.queue.handler_failed");
+        await older.DrainAsync();
+        var handled = new Deferred<(string Job, string LastError)>();
+        await new TypedQueue<string>(_client, Jobs)
+            .ConsumeAsync((job, message, _) => Task.FromResult(handled.TrySetResult((job, message.LastError))));
+        (string job, string lastError) = await handled.Task.WaitAsync(Patience);
+        Assert.Equal(("two", 0), (job, overtaken));
+        Assert.StartsWith("payload.invalid: ", lastError, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task AHandleCanMakeADeadLetterOfAJobThatDoesNotDecode()
+    {
+        var orders = new TypedQueue<Order>(_client, Jobs) { RejectUndecodable = true };
         int handled = 0;
         ulong id = await _client.Queue.SendAsync(Jobs, Invalid);
         await orders.ConsumeAsync((_, _, _) => Task.FromResult(++handled));
@@ -149,7 +169,7 @@ public sealed class TypedTests : IAsyncLifetime
         var log = new TypedStream<Order>(_client, "stream://a/b/c");
         await _client.Stream.AppendAsync(log.Route, [new(Encoding.UTF8.GetBytes(Invalid))]);
         Assert.Equal(1UL, await log.AppendAsync([Tea], null, (_, entry) => entry with { Type = "ordered" }));
-        var all = new TypedStream<Order>(_client, "stream://a/b/*");
+        var all = new TypedStream<Order>(_client, "stream://a/b/*") { RejectUndecodable = true };
         foreach (TypedReader<Order> reader in new[] { all.Read(), all.Follow() })
         {
             Decoded<Order, StreamRecord>[] items = await reader.Take(2).ToArrayAsync();

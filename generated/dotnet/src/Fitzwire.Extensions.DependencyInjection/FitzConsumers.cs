@@ -49,8 +49,9 @@ public static class FitzConsumers
     public static IServiceCollection AddFitzConsumer<[DynamicallyAccessedMembers(Built)] THandler, TJob>(
         this IServiceCollection services, ICodec<TJob> codec, string selector, ConsumeOptions? options = null)
         where THandler : class, IJobHandler<TJob> =>
-        Add<THandler>(services, selector, (client, scopes, starting) => new TypedQueue<TJob>(client, selector, codec)
-            .ConsumeAsync(Decoding<THandler, TJob>(scopes), options, starting));
+        Add<THandler>(services, selector, (client, scopes, starting) =>
+            new TypedQueue<TJob>(client, selector, codec) { RejectUndecodable = THandler.RejectUndecodable }
+                .ConsumeAsync(Decoding<THandler, TJob>(scopes), options, starting));
 
     /// <summary>Adds a consumer of JSON jobs that have JSON results.</summary>
     [RequiresUnreferencedCode(Reflects)]
@@ -70,7 +71,10 @@ public static class FitzConsumers
         ConsumeOptions? options = null)
         where THandler : class, IJobHandler<TJob, TResult> =>
         Add<THandler>(services, selector, (client, scopes, starting) =>
-            new TypedQueue<TJob, TResult>(client, selector, codec, resultCodec).ConsumeAsync(
+            new TypedQueue<TJob, TResult>(client, selector, codec, resultCodec)
+            {
+                RejectUndecodable = THandler.RejectUndecodable,
+            }.ConsumeAsync(
                 async (job, message, cancelled) =>
                 {
                     TResult result = default!;
@@ -104,8 +108,9 @@ public static class FitzConsumers
         string queue,
         StreamConsumeOptions? options = null)
         where THandler : class, IJobHandler<TJob> =>
-        Add<THandler>(services, queue, (client, scopes, starting) => new TypedStream<TJob>(client, selector, codec)
-            .ConsumeAsync(queue, Decoding<THandler, TJob>(scopes), options, starting));
+        Add<THandler>(services, queue, (client, scopes, starting) =>
+            new TypedStream<TJob>(client, selector, codec) { RejectUndecodable = THandler.RejectUndecodable }
+                .ConsumeAsync(queue, Decoding<THandler, TJob>(scopes), options, starting));
 
     private static IServiceCollection Add<[DynamicallyAccessedMembers(Built)] THandler>(
         IServiceCollection services,

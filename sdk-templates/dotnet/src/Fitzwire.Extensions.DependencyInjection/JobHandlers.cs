@@ -7,9 +7,15 @@ public interface IJobHandler
     Task HandleAsync(QueueMessage message, CancellationToken cancellationToken);
 }
 
-/// <summary>An <see cref="IJobHandler"/> for decoded jobs. A job that does not decode becomes a dead letter.</summary>
+/// <summary>
+/// An <see cref="IJobHandler"/> for decoded jobs. A job that does not decode is retried, so that a newer worker can
+/// take it.
+/// </summary>
 public interface IJobHandler<in TJob>
 {
+    /// <inheritdoc cref="Typed.TypedSender{TJob}.RejectUndecodable"/>
+    static virtual bool RejectUndecodable => false;
+
     /// <summary>Handles one job. Returning completes it, and throwing retries it.</summary>
     Task HandleAsync(TJob job, QueueMessage message, CancellationToken cancellationToken);
 }
@@ -17,6 +23,9 @@ public interface IJobHandler<in TJob>
 /// <summary>An <see cref="IJobHandler{TJob}"/> that returns each job's result.</summary>
 public interface IJobHandler<in TJob, TResult>
 {
+    /// <inheritdoc cref="Typed.TypedSender{TJob}.RejectUndecodable"/>
+    static virtual bool RejectUndecodable => false;
+
     /// <summary>Handles one job. Returning completes it with the result, and throwing retries it.</summary>
     Task<TResult> HandleAsync(TJob job, QueueMessage message, CancellationToken cancellationToken);
 }

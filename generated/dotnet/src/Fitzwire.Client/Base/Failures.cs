@@ -108,6 +108,9 @@ internal static partial class Failures
     /// </summary>
     public static bool IsUnsent(Exception error) => error is FitzException { Code: ErrorCodes.HandleStale };
 
+    /// <summary>Whether a request was lost with its session.</summary>
+    public static bool IsLost(FitzException error) => error.Code is ErrorCodes.ConnLost or ErrorCodes.ConnGoaway;
+
     /// <summary>
     /// What looks like a signed token: three parts, the first of which begins like the encoding of a JSON object.
     /// </summary>

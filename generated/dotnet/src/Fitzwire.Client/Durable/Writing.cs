@@ -65,7 +65,7 @@ internal static class Writing
                 continue;
             }
             catch (FitzException error) when (
-                engine.Clock.Now < until && (IsBusy(error) || (repeatable && IsLost(error))))
+                engine.Clock.Now < until && (IsBusy(error) || (repeatable && Failures.IsLost(error))))
             {
             }
             await engine.PauseAsync(Defaults.ContentionBackoff, failures++, cancellationToken);
@@ -74,6 +74,4 @@ internal static class Writing
 
     private static bool IsBusy(FitzException error) =>
         error.Code is ErrorCodes.KvBusy or ErrorCodes.StreamBusy or ErrorCodes.CommitBusy;
-
-    public static bool IsLost(FitzException error) => error.Code is ErrorCodes.ConnLost or ErrorCodes.ConnGoaway;
 }

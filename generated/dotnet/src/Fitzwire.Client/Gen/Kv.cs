@@ -2059,7 +2059,6 @@ internal static partial class Operations
         Needs = request => Capability.KvControl,
         Parks = true,
         Wait = request => Units.Time(request.Wait ?? 5000, 1),
-        Shorten = (request, rest) => request.Wait is null ? request : request with { Wait = Units.Ceiling<uint>(rest, 1, least: 0) },
         Request = new(Codecs.WriteKvIncrementRequest, Codecs.ReadKvIncrementRequest),
         Reply = new(Codecs.WriteKvIncrementReply, Codecs.ReadKvIncrementReply),
     };

@@ -3685,6 +3685,7 @@ internal static partial class Operations
         Parks = true,
         Wait = request => Units.Time(request.Wait, 1),
         Shorten = (request, rest) => request with { Wait = Units.Ceiling<ulong>(rest, 1, least: 0) },
+        AddWaited = (request, waited) => request with { KnownFor = (request.KnownFor ?? 0) + waited },
         Request = new(Codecs.WriteQueueWaitRequest, Codecs.ReadQueueWaitRequest),
         Reply = new(Codecs.WriteQueueWaitReply, Codecs.ReadQueueWaitReply),
     };

@@ -3438,7 +3438,6 @@ internal static partial class Operations
         Needs = request => Capability.ConsumerWatch,
         Parks = true,
         Wait = request => Units.Time(request.Wait, 1000),
-        Shorten = (request, rest) => request with { Wait = Units.Ceiling<ulong>(rest, 1000, least: 0) },
         Request = new(Codecs.WriteStreamWatchConsumerRequest, Codecs.ReadStreamWatchConsumerRequest),
         Reply = new(Codecs.WriteStreamWatchConsumerReply, Codecs.ReadStreamWatchConsumerReply),
     };

@@ -80,6 +80,9 @@ public partial class QueueClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("queues without a client");
 
+    /// <summary>Whether the latest broker is known to lack the capability job_endings.</summary>
+    internal bool LacksJobEndings => _engine?.Latest is { HasJobEndings: false };
+
     /// <summary>Decode the pushes of its subscriptions.</summary>
     internal static PushDecoder[] Decoders { get; } =
     [

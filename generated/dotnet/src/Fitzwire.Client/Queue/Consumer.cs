@@ -12,7 +12,9 @@ internal sealed class Consumer
 {
     private readonly Consumers _all;
     private readonly QueueTakeRequest _request; // with the batch and the wait of the first one
-    private readonly Life _serving = new(); // ends when it takes nothing more
+    private readonly Life _serving = new(); // ends when it is stopped
+    private readonly Life _taking = new(); // ends with that, or earlier when its client drains
+    private readonly HashSet<ulong> _recalled = []; // jobs that were cancelled since the last TAKE was sent
     private readonly HashSet<Job> _running = [];
     private readonly Queue<(Reservation Reservation, TimeSpan Arrived)> _buffer = [];
     private readonly Bell _changed;
@@ -68,6 +70,9 @@ internal sealed class Consumer
 
     /// <summary>Whether a drain still waits for it.</summary>
     public bool IsBusy => (_running.Count > 0 && !_stuck) || !IsQuiet;
+
+    /// <summary>Is cancelled when it takes nothing more.</summary>
+    public CancellationToken Taking => _taking.Token;
 
     private string Selector => _request.Selector;
 
@@ -175,6 +180,7 @@ internal sealed class Consumer
     private async Task<int> TakeAsync(Session session, QueueTakeRequest request, CancellationToken cancellationToken)
     {
         Reservation[] taken = [];
+        _recalled.Clear();
         try
         {
             _take = new(session, request, cancellationToken);
@@ -192,7 +198,11 @@ internal sealed class Consumer
             _changed.Ring();
         }
         TimeSpan now = Now;
-        foreach (Reservation reservation in taken) _buffer.Enqueue((reservation, now));
+        foreach (Reservation reservation in taken)
+        {
+            if (_recalled.Contains(reservation.Id)) Release(reservation);
+            else _buffer.Enqueue((reservation, now));
+        }
         if (TakesIn(session)) StartHandlers();
         else ReleaseBuffer();
         WatchBuffer();
@@ -213,7 +223,7 @@ internal sealed class Consumer
             }
             if (Overdue.Blocks(next.Reservation))
             {
-                RetryUnstarted(next.Reservation);
+                PassOver(next.Reservation);
                 continue;
             }
             var job = new Job(this, next.Reservation, now);
@@ -228,11 +238,15 @@ internal sealed class Consumer
         }
     }
 
-    private void RetryUnstarted(Reservation job)
+    /// <summary>
+    /// Ends a delivery that hung runs keep from starting. That uses an attempt, as one more timeout would, but never
+    /// the last: that is left to a consumer that starts the job.
+    /// </summary>
+    private void PassOver(Reservation job)
     {
         const string Reason = "earlier runs of this job have not returned";
         Engine.Telemetry.HandlerFailed(job.Route, job.Id, job.Attempt, new TimeoutException(Reason));
-        Outcomes.Add(job, Verdict.Retry(Reason));
+        Outcomes.Add(job, job.IsLastAttempt ? Verdict.Snooze(Defaults.QueueTimeoutGrace) : Verdict.Retry(Reason));
     }
 
     /// <summary>Frees the slot of a handler that has returned.</summary>
@@ -251,7 +265,21 @@ internal sealed class Consumer
     }
 
     /// <summary>Releases a message, also of an ended session, because the broker may still hold it .</summary>
-    private void Release(Reservation reservation) => Outcomes.Add(reservation, Verdict.Release);
+    private void Release(Reservation reservation) => Outcomes.Add(reservation, Verdict.Unstarted);
+
+    /// <summary>Cancels the handlers of cancelled jobs, and releases those that have not started .</summary>
+    public void Recall(HashSet<ulong> ids)
+    {
+        if (_take is not null) _recalled.UnionWith(ids); // the push can overtake the reply
+        for (int left = _buffer.Count; left > 0; left--)
+        {
+            var next = _buffer.Dequeue();
+            if (ids.Contains(next.Reservation.Id)) Release(next.Reservation);
+            else _buffer.Enqueue(next);
+        }
+        foreach (Job job in _running.Where(job => ids.Contains(job.Reservation.Id))) job.Recall();
+        _changed.Ring();
+    }
 
     // Stalls and failures.
 
@@ -279,7 +307,8 @@ internal sealed class Consumer
         Fail(Failures.Of(ErrorCodes.ConsumerStuck, text));
     }
 
-    private void Fail(FitzException error)
+    /// <summary>Stops the consumer with an error that its waiters get.</summary>
+    public void Fail(FitzException error)
     {
         if (_failure is null && (_stuck || !_serving.IsOver) && error.Code != ErrorCodes.ConnClosed)
         {
@@ -363,6 +392,7 @@ internal sealed class Consumer
     /// <summary>Takes nothing more, because the consumer has stopped or its client drains.</summary>
     public void Drain()
     {
+        _taking.End();
         Outcomes.Limit();
         StopTaking();
     }
@@ -403,6 +433,7 @@ internal sealed class Consumer
     private void ClientClosed()
     {
         _serving.End(Engine.Life.Reason);
+        _taking.End();
         Outcomes.Close(Engine.Life.Reason!);
         foreach (Job job in _running) job.Release();
         Reporter.Flush();

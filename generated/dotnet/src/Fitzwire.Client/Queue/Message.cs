@@ -13,6 +13,13 @@ public sealed record RetryOptions
     /// backoff, which grows with the message's attempts.
     /// </summary>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
+    /// becomes a dead letter after an hour of such retries (<c>queue_undecodable_ms</c>), or at its 24th attempt if the
+    /// broker lacks the capability <c>job_endings</c>.
+    /// </summary>
+    public bool Undecodable { get; init; }
 }
 
 /// <summary>
@@ -75,7 +82,8 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// </summary>
     /// <remarks>
     /// It throws <c>config.invalid</c> above the limit, <c>handle.stale</c> once the delivery has an outcome, and
-    /// <c>conn.unsupported</c> if the broker lacks the capability <c>job_control</c>.
+    /// <c>conn.unsupported</c> if the broker lacks the capability <c>job_control</c>. If the first or the last of these
+    /// escapes a handler, its job becomes a dead letter, because a retry would repeat the work and fail again.
     /// </remarks>
     public virtual void SetResult(ReadOnlyMemory<byte> result)
     {
@@ -86,7 +94,9 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
         }
         catch (FitzException error)
         {
-            throw Failures.Named(Operations.QueueSettle.Name, route, error);
+            Exception named = Failures.Named(Operations.QueueSettle.Name, route, error);
+            if (error.Code != ErrorCodes.HandleStale) Job?.ResultFailed(named);
+            throw named;
         }
     }
 
@@ -98,11 +108,11 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// report until the reservation ends. It does not extend the reservation.
     /// </summary>
     /// <remarks>
-    /// It fails with the errors of <see cref="SetResult(string)"/>, or if the reservation has ended. In a handler, a
-    /// transient error or a lost connection is no failure: the text is dropped, and the event
-    /// <c>fitz.queue.request_failed</c> reports it.
+    /// It fails if the delivery has an outcome, the reservation has ended, or the broker lacks the capability
+    /// <c>job_control</c>. In a handler, a transient error, a lost connection or a missing capability is no failure:
+    /// the text is dropped, and the event <c>fitz.queue.request_failed</c> reports it.
     /// </remarks>
-    /// <param name="text">Any text of at most 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
+    /// <param name="text">Any text. It is cut to 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public virtual Task ProgressAsync(string text, CancellationToken cancellationToken = default) =>
         Job?.ProgressAsync(text, cancellationToken)
@@ -125,7 +135,13 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// <param name="cancellationToken">Cancels the wait. The outcome may still take effect.</param>
     public virtual Task RetryAsync(
         string reason, RetryOptions? options = null, CancellationToken cancellationToken = default) =>
-        SettleAsync(() => Verdict.Retry(reason, options?.Delay ?? default), cancellationToken);
+        SettleAsync(() => RetryOf(reason, options ?? new()), cancellationToken);
+
+    private Verdict RetryOf(string reason, RetryOptions options)
+    {
+        var retry = Verdict.Retry(reason, options.Delay);
+        return options.Undecodable && (Job?.Reservation ?? Reservation) is { } held ? held.Undecodable(retry) : retry;
+    }
 
     /// <summary>Makes the message a dead letter, however many attempts it has left.</summary>
     /// <param name="reason">Stored with the dead letter. It is cut to 1,024 bytes of UTF-8.</param>

@@ -19,6 +19,9 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     /// <summary>The most bytes that a result takes besides its content: the first one also starts their list.</summary>
     private const int ResultBytes = 14;
 
+    /// <summary>The most bytes that the mark unstarted or undecodable takes, with the start of their list.</summary>
+    private const int MarkBytes = 14;
+
     /// <summary>The most bytes that a correlated SETTLE takes besides its route and its settlements.</summary>
     private const int RequestBytes = 37;
 
@@ -111,6 +114,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         {
             int size = SettlementBytes + Texts.Bytes(entry.Settlement.Reason ?? "");
             if (entry.IsUnconfirmed) size += sizeof(ulong);
+            if (entry.Settlement is { Unstarted: true } or { Undecodable: true }) size += MarkBytes;
             if (entry.Settlement.Result is { } result) size += ResultBytes + result.Length;
             if (batch.Count == Bounds.QueueBatchMax || (batch.Count > 0 && used + size > room))
             {
@@ -126,7 +130,11 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
 
     private async Task SendAsync(Session session, string route, List<Entry> batch)
     {
-        var request = new QueueSettleRequest { Route = route, Settlements = batch.ConvertAll(one => one.Settlement) };
+        var request = new QueueSettleRequest
+        {
+            Route = route,
+            Settlements = batch.ConvertAll(one => Verdict.KnownTo(session, one.Settlement)),
+        };
         if (batch.Exists(one => one.IsUnconfirmed) && session.Capabilities.HasFlag(Capability.Workers))
         {
             ulong[] tokens = [.. batch.Where(one => one.IsUnconfirmed).Select(one => one.Settlement.Token)];

@@ -8,10 +8,11 @@ namespace Fitzwire;
 /// with the methods of the message.
 /// </summary>
 /// <remarks>
-/// The token is cancelled when the consumer is closed, at <see cref="ConsumeOptions.Timeout"/>, and before the
-/// reservation can have expired. A lost connection cancels it only until the broker has stored the reservation, about
-/// a second after the start. A cancelled handler occupies its slot until it returns. Returning after the
-/// cancellation does not complete the message: if the work is done, call <see cref="QueueMessage.CompleteAsync"/>.
+/// The token is cancelled when the consumer is closed, at <see cref="ConsumeOptions.Timeout"/>, when the job is
+/// cancelled or purged, and before the reservation can have expired. A lost connection cancels it only until the broker
+/// has stored the reservation, about a second after the start. A cancelled handler occupies its slot until it returns.
+/// Returning after the cancellation does not complete the message: if the work is done, call
+/// <see cref="QueueMessage.CompleteAsync"/>.
 /// </remarks>
 public delegate Task QueueHandler(QueueMessage message, CancellationToken cancellationToken);
 

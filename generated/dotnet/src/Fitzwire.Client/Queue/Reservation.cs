@@ -25,6 +25,9 @@ internal sealed class Reservation(
     /// <summary>Whether this is a last attempt, which must be kept before its handler starts .</summary>
     public bool KeepsFirst => delivery.KeepFirst is true;
 
+    /// <summary>Whether a failure would make the message a dead letter.</summary>
+    public bool IsLastAttempt => Attempt >= delivery.MaxAttempts;
+
     public string Route => route;
 
     /// <summary>The earliest instant at which the broker can have started the reservation.</summary>
@@ -49,12 +52,14 @@ internal sealed class Reservation(
     public static FitzException Stale() =>
         Failures.Of(ErrorCodes.HandleStale, "the reservation has ended, or this delivery already has an outcome");
 
-    /// <summary>Releases messages of one TAKE that no program works on, and does not wait.</summary>
-    public static void Release(Reservation[] reservations)
+    /// <summary>Releases messages of one TAKE that the program has not seen, and does not wait.</summary>
+    public static void Release(Reservation[] reservations) => Release(reservations, Verdict.Unstarted);
+
+    private static void Release(Reservation[] reservations, Verdict release)
     {
         foreach (IGrouping<string, Reservation> queue in reservations.GroupBy(reservation => reservation.Route))
         {
-            QueueSettlement[] settlements = [.. queue.Select(reservation => reservation.Settlement(Verdict.Release))];
+            QueueSettlement[] settlements = [.. queue.Select(reservation => reservation.Settlement(release))];
             StaleMessages.Release(queue.First().Session.Engine, new() { Route = queue.Key, Settlements = settlements });
         }
     }
@@ -67,7 +72,7 @@ internal sealed class Reservation(
     {
         if (session.Over is null || HasOutcome || _released) return;
         _released = true;
-        Release([this]);
+        Release([this], Verdict.Release);
     }
 
     /// <summary>Reads a body that did not fit its delivery. It stays absent if the message is gone.</summary>
@@ -119,7 +124,20 @@ internal sealed class Reservation(
         Delay = verdict.DelayMs,
         Reason = verdict.Reason,
         Result = verdict.Outcome == QueueOutcome.Complete ? _result : null,
+        Unstarted = Conversions.UnlessZero(verdict.IsUnstarted),
+        Undecodable = Conversions.UnlessZero(verdict.IsUndecodable),
     };
+
+    /// <summary>
+    /// Returns the outcome of a message that does not decode. A broker without job_endings would retry it forever, so
+    /// one without a limit of attempts is rejected after many.
+    /// </summary>
+    public Verdict Undecodable(Verdict retry)
+    {
+        if (session.HasJobEndings) return retry with { IsUndecodable = true };
+        bool exhausted = delivery.MaxAttempts is null && Attempt >= Defaults.QueueUndecodableAttempts;
+        return exhausted ? Verdict.Reject(retry.Reason) : retry;
+    }
 
     /// <summary>Keeps the result of a received message.</summary>
     public void SetResult(byte[] result) => SetResult(result, () => HasOutcome);
@@ -134,8 +152,13 @@ internal sealed class Reservation(
         _result = result;
     });
 
-    public QueueProgressRequest Progress(string text) =>
-        new() { Route = route, MessageId = Id, Token = Token, Progress = text };
+    public QueueProgressRequest Progress(string text) => new()
+    {
+        Route = route,
+        MessageId = Id,
+        Token = Token,
+        Progress = Verdict.Fitted(text, Bounds.QueueProgressBytesMax),
+    };
 
     public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueProgress, route, async () =>

@@ -15,12 +15,16 @@ internal sealed class StaleMessages : Service
     /// <summary>Sends a release once, without waiting: in the open session, or else in the next one.</summary>
     public static void Release(Engine engine, QueueSettleRequest request)
     {
-        if (engine.Open is { } session) session.Insist(Operations.QueueSettle, request);
+        if (engine.Open is { } session) Send(session, request);
         else engine.State<StaleMessages>()._waiting.Enqueue(request);
     }
 
     public override void Opened(Session session, bool restarted)
     {
-        while (_waiting.TryDequeue(out QueueSettleRequest? request)) session.Insist(Operations.QueueSettle, request);
+        while (_waiting.TryDequeue(out QueueSettleRequest? request)) Send(session, request);
     }
+
+    private static void Send(Session session, QueueSettleRequest request) => session.Insist(
+        Operations.QueueSettle,
+        request with { Settlements = [.. request.Settlements.Select(one => Verdict.KnownTo(session, one))] });
 }

@@ -47,7 +47,8 @@ public partial class StreamClient
     /// <summary>
     /// Lets the broker make one job in a queue for each record of the streams that match a selector, and consumes that
     /// queue. Processes that name the same queue share the work. The broker keeps the position, also after the result
-    /// is closed; <see cref="DeleteConsumerAsync"/> removes it.
+    /// is closed; <see cref="DeleteConsumerAsync"/> removes it. If the broker's data is replaced, as by a restore, the
+    /// consumer is created again. If it is deleted, the result stops with <c>stream.consumer_not_found</c>.
     /// </summary>
     /// <remarks>
     /// A job has its record's body, attachment and headers. The broker adds the headers <c>fitz-stream</c> (the route),
@@ -79,9 +80,55 @@ public partial class StreamClient
             () => Engine.Loop.Do(() =>
                 new Consumer(Engine, Check.Subject(Operations.QueueEnqueue, queue), handler, consuming)));
         await EnsureConsumerAsync(queue, selector, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        return await Engine
+        QueueConsumer started = await Engine
             .BackgroundAsync(Operations.QueueReserve.Name, queue, () => consumer.StartAsync(cancellationToken))
             .ConfigureAwait(Loop.IsCurrent);
+        _ = Engine.Loop.Do(() => KeepWatchingAsync(consumer, queue, selector, options));
+        return started;
+    }
+
+    /// <summary>
+    /// Keeps one watch in flight until the queue's consumer takes nothing more, and stops that when its stream consumer
+    /// is gone for good (S-97).
+    /// </summary>
+    private async Task KeepWatchingAsync(Consumer consumer, string queue, string selector, StreamConsumeOptions options)
+    {
+        var watch = new StreamWatchConsumerOptions
+        {
+            Order = options.Order,
+            Start = options.Start,
+            Since = options.Since,
+            Types = [.. options.Types],
+            ExceptTypes = [.. options.ExceptTypes],
+            TypePrefix = options.TypePrefix,
+            Window = options.Window,
+        };
+        var wait = TimeSpan.FromSeconds(Bounds.StreamConsumerWaitSecsMax);
+        CancellationToken taking = consumer.Taking;
+        for (int failures = 0; !taking.IsCancellationRequested;)
+        {
+            try
+            {
+                ReadOnlyMemory<byte> receipt = await Engine.BackgroundAsync(
+                    Operations.StreamWatchConsumer.Name,
+                    selector,
+                    () => WatchConsumerAsync(queue, selector, wait, watch, taking));
+                (watch, failures) = (watch with { Receipt = receipt }, 0);
+            }
+            catch (Exception) when (taking.IsCancellationRequested)
+            {
+            }
+            catch (FitzException error) when (error.Code is ErrorCodes.StreamConsumerNotFound
+                or ErrorCodes.StreamConsumerConflict or ErrorCodes.StreamInvalidSetting)
+            {
+                consumer.Fail(error);
+            }
+            catch (FitzException error) // also conn.unsupported, because the broker may be upgraded
+            {
+                if (error.FromBroker) consumer.Reporter.RequestFailed(queue, error);
+                await Engine.Clock.Delay(Engine.Delay(Defaults.GapBackoff, failures++), taking).Quietly();
+            }
+        }
     }
 
     /// <summary>Creates the consumer, which is safe to repeat until the request timeout (S-95).</summary>

@@ -11,9 +11,17 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
     /// <summary>Marks the retry of a handler that returned after its cancellation, and may have finished.</summary>
     public bool IsUnconfirmed { get; init; }
 
+    /// <summary>Marks the release of a message that the program has not seen, for the queue's rate .</summary>
+    public bool IsUnstarted { get; private init; }
+
+    /// <summary>Marks the retry of a message whose body this worker cannot decode .</summary>
+    public bool IsUndecodable { get; init; }
+
     public static Verdict Complete => new(QueueOutcome.Complete);
 
     public static Verdict Release => new(QueueOutcome.Release);
+
+    public static Verdict Unstarted => Release with { IsUnstarted = true };
 
     /// <summary>A zero delay selects the broker's backoff.</summary>
     public static Verdict Retry(string? reason, TimeSpan delay = default) =>
@@ -42,7 +50,11 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
         return (ulong)Units.CeilingMs(delay);
     }
 
-    /// <summary>Cuts a reason to its limit, and replaces unpaired surrogates.</summary>
-    private static string Fitted(string? reason) =>
-        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Texts.Cut(reason ?? "", Bounds.QueueReasonBytesMax)));
+    /// <summary>Cuts a reason or a progress report to its limit, and replaces unpaired surrogates.</summary>
+    public static string Fitted(string? text, int max = Bounds.QueueReasonBytesMax) =>
+        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Texts.Cut(text ?? "", max)));
+
+    /// <summary>Returns a settlement without the marks that the broker of a session does not know.</summary>
+    public static QueueSettlement KnownTo(Session session, QueueSettlement settlement) =>
+        session.HasJobEndings ? settlement : settlement with { Unstarted = null, Undecodable = null };
 }

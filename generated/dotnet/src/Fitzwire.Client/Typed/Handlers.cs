@@ -5,24 +5,28 @@ namespace Fitzwire.Typed;
 /// <summary>Makes queue handlers of typed ones.</summary>
 internal static class Handlers
 {
-    /// <summary>Returns a handler that decodes each job, and makes a dead letter of one that does not decode.</summary>
-    public static QueueHandler Of<T>(Coding<T> jobs, Func<T, QueueMessage, CancellationToken, Task> handler)
+    /// <summary>Returns a handler that decodes each job, and retries or rejects one that does not decode.</summary>
+    public static QueueHandler Of<T>(
+        Coding<T> jobs, bool rejectUndecodable, Func<T, QueueMessage, CancellationToken, Task> handler)
     {
         if (handler is null) throw Failures.Invalid("no handler");
         return (message, cancellationToken) =>
         {
             Decoded<T, QueueMessage> job = jobs.Item(message, message.Body, message.Route, static _ => null);
-            if (job.Error is { } error) return RejectAsync(message, error);
+            if (job.Error is { } error) return FailAsync(message, error, rejectUndecodable);
             return handler(job.Value, message, cancellationToken);
         };
     }
 
     /// <summary>The same for a handler that returns the job's result.</summary>
     public static QueueHandler Of<T, TResult>(
-        Coding<T> jobs, Coding<TResult> results, Func<T, QueueMessage, CancellationToken, Task<TResult>> handler)
+        Coding<T> jobs,
+        Coding<TResult> results,
+        bool rejectUndecodable,
+        Func<T, QueueMessage, CancellationToken, Task<TResult>> handler)
     {
         if (handler is null) throw Failures.Invalid("no handler");
-        return Of(jobs, async (job, message, cancellationToken) =>
+        return Of(jobs, rejectUndecodable, async (job, message, cancellationToken) =>
         {
             TResult result = await handler(job, message, cancellationToken);
             try
@@ -41,7 +45,7 @@ internal static class Handlers
                 // A cancelled handler may have returned early with a placeholder, so the consumer redelivers its job.
                 cancellationToken.ThrowIfCancellationRequested();
                 // A retry would repeat the job's effects, and fail in the same way.
-                await RejectAsync(message, ResultError(message, error));
+                await FailAsync(message, ResultError(message, error), reject: true);
             }
         });
     }
@@ -67,11 +71,14 @@ internal static class Handlers
         return (FitzException)Failures.Named("encode", message.Route, tooLarge);
     }
 
-    /// <summary>Makes a dead letter, and throws so that the consumer logs the error and marks its span.</summary>
-    private static async Task RejectAsync(QueueMessage message, FitzException error)
+    /// <summary>
+    /// Rejects a job or retries it as undecodable, and throws so that the consumer logs the error and marks its span.
+    /// </summary>
+    private static async Task FailAsync(QueueMessage message, FitzException error, bool reject)
     {
-        // If the reservation has ended, the next delivery is rejected instead.
-        await message.RejectAsync($"{error.Code}: {error.Text}", CancellationToken.None).Quietly();
+        string reason = $"{error.Code}: {error.Text}";
+        Task settled = reject ? message.RejectAsync(reason) : message.RetryAsync(reason, new() { Undecodable = true });
+        await settled.Quietly(); // if the reservation has ended, the next delivery fails instead
         throw error;
     }
 }

@@ -21,6 +21,12 @@ public abstract class TypedSender<TJob>
     /// <summary>The queue. A handle that only consumes can have a selector.</summary>
     public string Route { get; }
 
+    /// <summary>
+    /// Makes a dead letter of a job that does not decode at once, instead of leaving it to a newer worker. The
+    /// default is false.
+    /// </summary>
+    public bool RejectUndecodable { get; init; }
+
     private protected QueueClient Client { get; }
 
     private protected Coding<TJob> Jobs { get; }
@@ -32,16 +38,28 @@ public abstract class TypedSender<TJob>
     public async Task<ulong> SendAsync(
         TJob job, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
-        options = (options ?? new()) with { KeepFinished = options?.KeepFinished ?? _keepFinished };
-        return await Client.SendAsync(Route, Encode(job), options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        byte[] body = Encode(job);
+        options ??= new();
+        return await KeepingAsync(keep =>
+        {
+            (TimeSpan? own, TimeSpan byDefault) = keep(options.KeepFinished, options.DefaultKeepFinished);
+            return Client.SendAsync(
+                Route, body, options with { KeepFinished = own, DefaultKeepFinished = byDefault }, cancellationToken);
+        }).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Is <see cref="SendAsync"/>, and also reports whether the job was a duplicate.</summary>
     public async Task<QueueSubmission> SubmitAsync(
         TJob job, QueueSubmitOptions? options = null, CancellationToken cancellationToken = default)
     {
-        options = (options ?? new()) with { KeepFinished = options?.KeepFinished ?? _keepFinished };
-        return await Client.SubmitAsync(Route, Encode(job), options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        byte[] body = Encode(job);
+        options ??= new();
+        return await KeepingAsync(keep =>
+        {
+            (TimeSpan? own, TimeSpan byDefault) = keep(options.KeepFinished, options.DefaultKeepFinished);
+            return Client.SubmitAsync(
+                Route, body, options with { KeepFinished = own, DefaultKeepFinished = byDefault }, cancellationToken);
+        }).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Stores all jobs or none, as <see cref="QueueClient.SendManyAsync"/> does.</summary>
@@ -58,13 +76,52 @@ public abstract class TypedSender<TJob>
         CancellationToken cancellationToken = default)
     {
         QueueEntry[] entries = [.. jobs.Select(EntryOf)];
-        return await Client.SendManyAsync(Route, entries, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return await KeepingAsync(keep =>
+            Client.SendManyAsync(Route, [.. entries.Select(entry => Kept(entry, keep))], options, cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
 
         QueueEntry EntryOf(TJob job, int index)
         {
-            var entry = new QueueEntry(Jobs.Encode(job, $"entry {index}")) { KeepFinished = _keepFinished };
+            var entry = new QueueEntry(Jobs.Encode(job, $"entry {index}"));
             return configure?.Invoke(job, entry) ?? entry;
         }
+
+        static QueueEntry Kept(QueueEntry entry, Keeper keep)
+        {
+            (TimeSpan? own, TimeSpan byDefault) = keep(entry.KeepFinished, entry.DefaultKeepFinished);
+            return entry with { KeepFinished = own, DefaultKeepFinished = byDefault };
+        }
+    }
+
+    /// <summary>Returns a job's <c>KeepFinished</c> and <c>DefaultKeepFinished</c> with the handle's default.</summary>
+    private delegate (TimeSpan? Own, TimeSpan ByDefault) Keeper(TimeSpan? own, TimeSpan byDefault);
+
+    /// <summary>
+    /// Sends jobs with the handle's default for keeping their records. A broker without the capability job_endings
+    /// knows no default, so there it becomes the job's own time, or the result would not be kept at all.
+    /// </summary>
+    private async Task<T> KeepingAsync<T>(Func<Keeper, Task<T>> send)
+    {
+        if (_keepFinished is not { } keep)
+        {
+            return await send((own, byDefault) => (own, byDefault)).ConfigureAwait(Loop.IsCurrent);
+        }
+        if (!Client.LacksJobEndings)
+        {
+            try
+            {
+                return await send((own, byDefault) => (own, own is null ? OrKeep(byDefault) : byDefault))
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+            catch (FitzException error) when (
+                error is { Code: ErrorCodes.ConnUnsupported, Outcome: Outcome.Rejected } && Client.LacksJobEndings)
+            {
+                // The call has waited for a session, and nothing was sent.
+            }
+        }
+        return await send((own, byDefault) => (own ?? OrKeep(byDefault), default)).ConfigureAwait(Loop.IsCurrent);
+
+        TimeSpan OrKeep(TimeSpan byDefault) => byDefault == TimeSpan.Zero ? keep : byDefault;
     }
 }
 
@@ -87,13 +144,15 @@ public sealed class TypedQueue<TJob> : TypedSender<TJob>
 
     /// <summary>
     /// Is <see cref="QueueClient.ConsumeAsync"/> with a handler that also gets the decoded job. A job that does not
-    /// decode is logged and becomes a dead letter whose reason names the field, without a call of the handler.
+    /// decode never reaches the handler. It is logged and retried with a reason that names the field, so that a newer
+    /// worker can take it. Without a limit of attempts it becomes a dead letter after an hour of that
+    /// (<c>queue_undecodable_ms</c>).
     /// </summary>
     public Task<QueueConsumer> ConsumeAsync(
         Func<TJob, QueueMessage, CancellationToken, Task> handler,
         ConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        Client.ConsumeAsync(Route, Handlers.Of(Jobs, handler), options, cancellationToken);
+        Client.ConsumeAsync(Route, Handlers.Of(Jobs, RejectUndecodable, handler), options, cancellationToken);
 
     /// <summary>Returns the record of a job, as <see cref="QueueClient.GetAsync"/> does.</summary>
     public Task<QueueJobRecord> GetAsync(
@@ -110,8 +169,9 @@ public sealed class TypedQueue<TJob> : TypedSender<TJob>
 }
 
 /// <summary>
-/// A queue whose jobs have one type and whose results have another. Making the handle sends nothing. A job that is sent
-/// without <c>KeepFinished</c> keeps its record and result for a day.
+/// A queue whose jobs have one type and whose results have another. Making the handle sends nothing. A job that it
+/// sends keeps its record and result for a day, unless the job or the queue's policy has <c>KeepFinished</c>. For the
+/// same in a commit or an outbox, set <c>DefaultKeepFinished</c>.
 /// </summary>
 public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
 {
@@ -137,14 +197,14 @@ public sealed class TypedQueue<TJob, TResult> : TypedSender<TJob>
 
     /// <summary>
     /// Is <see cref="TypedQueue{TJob}.ConsumeAsync"/> with a handler that returns the result. A job whose result does
-    /// not encode or is too large also becomes a dead letter, because a retry would repeat its effects. The result of a
+    /// not encode or is too large becomes a dead letter, because a retry would repeat its effects. The result of a
     /// handler that has settled its message is ignored.
     /// </summary>
     public Task<QueueConsumer> ConsumeAsync(
         Func<TJob, QueueMessage, CancellationToken, Task<TResult>> handler,
         ConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        Client.ConsumeAsync(Route, Handlers.Of(Jobs, _results, handler), options, cancellationToken);
+        Client.ConsumeAsync(Route, Handlers.Of(Jobs, _results, RejectUndecodable, handler), options, cancellationToken);
 
     /// <summary>Returns the record of a job with its result, as <see cref="QueueClient.GetAsync"/> does.</summary>
     public async Task<TypedJobRecord<TResult>> GetAsync(

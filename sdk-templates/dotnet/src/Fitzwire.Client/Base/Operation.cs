@@ -50,8 +50,11 @@ internal class Operation<TRequest> : Operation
     /// <summary>Returns how long the broker may park a request. Null: it has no generated long poll.</summary>
     public Func<TRequest, TimeSpan>? Wait { get; init; }
 
-    /// <summary>Returns a long poll that asks only for the rest of its wait, for a resend.</summary>
+    /// <summary>Returns a long poll that asks only for the rest of its wait. Null: it is never resent.</summary>
     public Func<TRequest, TimeSpan, TRequest>? Shorten { get; init; }
+
+    /// <summary>Adds milliseconds to how long a request's subject is known. Null: it has no such field.</summary>
+    public Func<TRequest, ulong, TRequest>? AddWaited { get; init; }
 }
 
 /// <summary>A request with the reply to a success.</summary>

@@ -463,16 +463,15 @@ internal sealed class Engine
         bool repeatable = false)
     {
         TimeSpan wait = operation.Wait?.Invoke(request) ?? TimeSpan.Zero;
-        TimeSpan began = wait > TimeSpan.Zero ? Clock.Now : default;
+        if (wait > TimeSpan.Zero && operation.Shorten is not null)
+        {
+            return await LongPoll.OutlastAsync(this, operation, request, wait, cancellationToken);
+        }
         for (int attempt = 1; ;)
         {
             try
             {
                 Session session = await ReadyAsync(cancellationToken, WaitingSize(operation, request));
-                if (attempt > 1 && wait > TimeSpan.Zero && operation.Shorten is { } shorten)
-                {
-                    request = shorten(request, wait - (Clock.Now - began));
-                }
                 return await session.ExchangeAsync(operation, request, cancellationToken, more);
             }
             catch (FitzException error)

@@ -162,6 +162,8 @@ internal sealed class Session
 
     public bool HasJobControl => Capabilities.HasFlag(Capability.JobControl);
 
+    public bool HasJobEndings => Capabilities.HasFlag(Capability.JobEndings);
+
     public bool HasStreamControl => Capabilities.HasFlag(Capability.StreamControl);
 
     public Registrations Registrations { get; }

@@ -30,7 +30,7 @@ internal static class KeyedSend
             catch (FitzException error) when (Failures.IsUnsent(error))
             {
             }
-            catch (FitzException error) when (call is not null && Writing.IsLost(error))
+            catch (FitzException error) when (call is not null && Failures.IsLost(error))
             {
                 lost = error;
                 notAfter ??= Units.Min(timeout, call.Sent + Defaults.QueueKeyedResend);

@@ -45,7 +45,10 @@ public partial class KvClient
             }
         });
 
-    /// <summary>Sets the value of a key, and clears its expiry. The value is copied at once.</summary>
+    /// <summary>
+    /// Sets the value of a key, and clears its expiry. The value is copied at once. It also ends the hold of a held
+    /// key, which <see cref="HeldKey.SetValueAsync(string, CancellationToken)"/> keeps.
+    /// </summary>
     /// <remarks>
     /// While the keyspace has an open transaction the call waits, at most for the request timeout. After an exception
     /// with the outcome unknown, and after a cancellation, the value may have been stored. After any other it was not.
@@ -142,28 +145,49 @@ public partial class KvClient
             _ => FitzTelemetry.KvDeleteOperation,
         };
         if (verb == KvVerb.Remove && options.Attachment is not null) return WriteOptions.Misplaced<ulong>(name, route);
-        return Engine.OperationAsync(name, route, async () =>
+        return Engine.OperationAsync(
+            name, route, () => SendWriteAsync(Engine, verb, route, key, value, options, null, cancellationToken));
+    }
+
+    /// <summary>Sends one write, on the loop. With a holder, it keeps that holder's hold.</summary>
+    internal static async Task<ulong> SendWriteAsync(
+        Engine engine,
+        KvVerb verb,
+        string route,
+        KvKey key,
+        byte[] value,
+        SetOptions options,
+        string? holder,
+        CancellationToken cancellationToken)
+    {
+        var request = new KvWriteRequest
         {
-            var request = new KvWriteRequest
-            {
-                Route = route,
-                Key = key.ToArray(),
-                Value = value,
-                Verb = verb,
-                Sync = !options.Buffered,
-                Wait = Writing.Wait(Engine),
-                Ttl = SetOptions.Milliseconds(options.Ttl),
-                IfVersion = options.IfVersion,
-            };
-            request = await Payloads.UploadLargeBodiesAsync(
-                Engine, Operations.KvWrite, request, options.Attachment, cancellationToken);
-            value = request.Value;
-            if (Texts.Bytes(route) + request.Key.Length + value.Length > Bounds.KvValueBytesMax)
-            {
-                // The codec of a transaction's put names this limit in its error.
-                Session.Encode(Operations.KvPut, new() { Tx = 0, Route = route, Key = request.Key, Value = value });
-            }
-            return (await Writing.SendAsync(Engine, Operations.KvWrite, request, cancellationToken)).Version;
-        });
+            Route = route,
+            Key = key.ToArray(),
+            Value = value,
+            Verb = verb,
+            Sync = !options.Buffered,
+            Wait = Writing.Wait(engine),
+            Ttl = SetOptions.Milliseconds(options.Ttl),
+            IfVersion = options.IfVersion,
+            Holder = holder,
+        };
+        request = await Payloads.UploadLargeBodiesAsync(
+            engine, Operations.KvWrite, request, options.Attachment, cancellationToken);
+        value = request.Value;
+        if (Texts.Bytes(route) + request.Key.Length + value.Length > Bounds.KvValueBytesMax)
+        {
+            // The codec of a transaction's put names this limit in its error.
+            Session.Encode(Operations.KvPut, new() { Tx = 0, Route = route, Key = request.Key, Value = value });
+        }
+        KvWriteReply reply =
+            await Writing.RetryAsync(engine, Operations.KvWrite, request, repeatable: false, SendIn, cancellationToken);
+        return reply.Version;
+
+        Task<KvWriteReply> SendIn(Session session)
+        {
+            if (holder is not null) session.Require(Capability.KvUpdates); // an older broker would end the hold
+            return Writing.CallAsync(session, Operations.KvWrite, request, cancellationToken);
+        }
     }
 }

@@ -38,8 +38,9 @@ public class HeldKey : IAsyncDisposable
     public virtual KvKey Key => Hold.Claim.Key;
 
     /// <summary>
-    /// The key's version, which is the fencing token: every later holder has a larger one, also after a restart. Pass
-    /// it to <see cref="Commit.Check"/> to write only while the key is held.
+    /// The version with which the key was inserted, which is the fencing token: every later holder has a larger one,
+    /// also after a restart. Pass it to <see cref="Commit.Check"/> to write only while the key is held. Setting the
+    /// value does not change it.
     /// </summary>
     public virtual ulong Version => Hold.Version;
 
@@ -57,6 +58,20 @@ public class HeldKey : IAsyncDisposable
 
     /// <summary>The error <c>kv.hold_lost</c>, which says why the key was lost. It is null if it was not.</summary>
     public virtual FitzException? Lost => Hold.Read(() => Hold.Lost);
+
+    /// <summary>Changes the key's value, which is copied at once, and keeps the hold.</summary>
+    /// <remarks>
+    /// It returns once that is durable, and has the outcomes of a put. It fails with <c>kv.hold_lost</c> if the key was
+    /// lost, with <c>handle.stale</c> if it was released, and with <c>conn.unsupported</c> if the broker lacks the
+    /// capability <c>kv_updates</c>.
+    /// </remarks>
+    public virtual Task SetValueAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        Hold.Engine.OperationAsync(
+            Operations.KvPut, Route, () => Hold.SetValueAsync(value.ToArray(), cancellationToken));
+
+    /// <summary>Sets a text as the value, in UTF-8.</summary>
+    public virtual Task SetValueAsync(string value, CancellationToken cancellationToken = default) =>
+        SetValueAsync(Encoding.UTF8.GetBytes(value), cancellationToken);
 
     /// <summary>
     /// Deletes the key if it is still held, and otherwise fails with <c>kv.hold_lost</c>. The hold has ended here at

@@ -31,6 +31,20 @@ internal sealed class Holds(Engine engine) : Service
 
     public override TimeSpan TimeLeft => Held.Count == 0 ? base.TimeLeft : Held.Min(hold => hold.Remaining);
 
+    public override IEnumerable<ushort> PushTypes => [Messages.KvPermanent.Type];
+
+    /// <summary>Warns that a key which this client held or waits for has no holder and no TTL (K-65).</summary>
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
+    {
+        KvPermanent push = Session.Decode(Messages.KvPermanent, value, "a warning about a key");
+        FitzEvent happened = new(FitzTelemetry.KvKeyPermanentEvent, push.ConcreteRoute)
+        {
+            HeldKey = $"{(KvKey)push.Key}",
+        };
+        engine.Event(happened);
+        engine.Telemetry.Warn(happened, "key is permanent: nobody can hold it until it is deleted");
+    }
+
     public override void Opened(Session session, bool restarted)
     {
         foreach (Hold hold in Held.ToArray()) _ = hold.ExtendAsync();
@@ -170,6 +184,25 @@ internal sealed class Hold : Tenure<FitzException>
         Engine.Event(happened);
         if (!_holds.Accepting.IsOver) Engine.Telemetry.Warn(happened, "held key was lost"); // else the client closes
         return true;
+    }
+
+    /// <summary>Changes the value and keeps the hold (K-64). If the broker denies the hold, it is lost.</summary>
+    public async Task SetValueAsync(byte[] value, CancellationToken cancellationToken)
+    {
+        Look();
+        if (Lost is { } lost) throw lost;
+        if (State == LeaseState.Released) throw Claim.Naming(Failures.Of(ErrorCodes.HandleStale, "it was released"));
+        Engine.Open?.Require(Capability.KvUpdates); // before a large value is uploaded
+        try
+        {
+            await KvClient.SendWriteAsync(
+                Engine, KvVerb.Put, Claim.Route, Claim.Key, value, new(), Claim.Holder, cancellationToken);
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.KvHoldLost)
+        {
+            End(LostError($"the broker rejected a new value: {error.Text}", error));
+            throw;
+        }
     }
 
     /// <summary>Releases the key once, and throws if it was lost.</summary>

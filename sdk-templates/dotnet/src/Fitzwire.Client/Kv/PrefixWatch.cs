@@ -7,6 +7,7 @@ internal sealed class PrefixWatch(
     Engine engine, KvClient kv, string route, KvKey prefix, CancellationToken cancellationToken)
 {
     private Dictionary<KvKey, KvPair> _view = [];
+    private Dictionary<KvKey, KvPair?> _pending = []; // from pages that are not applied yet; null for an absent key
     private byte[] _cursor = [];
 
     /// <summary>Yields the whole prefix and then its changes. A broker without kv_control is rescanned.</summary>
@@ -59,11 +60,26 @@ internal sealed class PrefixWatch(
         if (reply is null) return null;
         KvPair[]? pairs =
             reply.Reset || _cursor.Length == 0 ? null : await FetchAsync(reply).ConfigureAwait(Loop.IsCurrent);
-        KvChange[] changes = pairs is null
-            ? await RescanAsync().ConfigureAwait(Loop.IsCurrent)
-            : Apply(pairs, reply.Removed.Select(removed => (KvKey)removed.Key));
+        KvChange[] changes =
+            pairs is null ? await RescanAsync().ConfigureAwait(Loop.IsCurrent) : AddPage(pairs, reply);
         _cursor = reply.Cursor;
         return changes;
+    }
+
+    /// <summary>Notes a page, and applies all with the last: an earlier one may end within a transaction.</summary>
+    private KvChange[] AddPage(KvPair[] pairs, KvChangesReply reply)
+    {
+        foreach (KvPair pair in pairs) _pending[pair.Key] = pair;
+        foreach (KvKey key in reply.Removed.Select(removed => (KvKey)removed.Key))
+        {
+            if (_view.ContainsKey(key)) _pending[key] = null;
+            else _pending.Remove(key);
+        }
+        if (_pending.Count > _view.Count + Bounds.ObsViewItemsMax) throw TooLarge();
+        if (reply.More is true) return [];
+        Dictionary<KvKey, KvPair?> pages = _pending;
+        _pending = [];
+        return Apply(pages.Values.OfType<KvPair>(), pages.Keys.Where(key => pages[key] is null));
     }
 
     private async Task<KvChangesReply?> AskAsync(Session session)
@@ -75,6 +91,7 @@ internal sealed class PrefixWatch(
             Prefix = prefix.ToArray(),
             Cursor = _cursor,
             Wait = Bounds.KvWaitMsMax,
+            Paged = Conversions.UnlessZero(session.Capabilities.HasFlag(Capability.KvUpdates)),
         };
         KvChangesReply reply = await session.ExchangeAsync(
             Operations.KvChanges,
@@ -114,6 +131,7 @@ internal sealed class PrefixWatch(
         }
         KvChange[] changes = Apply(now.Values, [.. _view.Keys.Where(key => !now.ContainsKey(key))]);
         _view = now; // which also frees the room of a view that was larger
+        _pending = [];
         return changes;
     }
 

@@ -1,3 +1,5 @@
+using Fitzwire.Wire;
+
 namespace Fitzwire;
 
 /// <summary>The consumers of a client, which continue in each of its sessions.</summary>
@@ -11,6 +13,14 @@ internal sealed class Consumers : Service
 
     /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
     public bool IsDraining { get; set; }
+
+    public override IEnumerable<ushort> PushTypes => [Messages.QueueRecall.Type];
+
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
+    {
+        HashSet<ulong> ids = [.. Session.Decode(Messages.QueueRecall, value, "a recall of jobs").MessageIds];
+        foreach (Consumer consumer in Running) consumer.Recall(ids);
+    }
 
     public override void Opened(Session session, bool restarted)
     {

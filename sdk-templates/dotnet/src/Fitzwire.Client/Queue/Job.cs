@@ -14,6 +14,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private IDisposable? _limit; // the timer of the timeout, and after a cancellation of the grace period
     private TimeSpan _started = started;
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
+    private volatile Exception? _resultError; // why SetResult last could not take a result
     private bool _awaitsKeep; // the handler starts after the first KEEP
     private bool _watched;
     private bool _held = true; // the reservation is to be renewed
@@ -36,6 +37,9 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>Whether the job has not run, because its large body is not here.</summary>
     private bool IsUnfetched => reservation.LargeBody is not null;
+
+    /// <summary>The release of this job, which is unstarted while its handler has not seen it.</summary>
+    private Verdict Released => _awaitsKeep || IsUnfetched ? Verdict.Unstarted : Verdict.Release;
 
     private TimeSpan FirstKeep => _awaitsKeep ? _started : Units.Min(
         _started + Defaults.QueueKeepAfter, reservation.Began + (reservation.Time / Defaults.RenewFraction));
@@ -133,8 +137,17 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             return;
         }
         Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
-        if (!_settled) Settle(Verdict.Retry(reason));
+        if (_settled) return;
+        // A retry after an error of SetResult would repeat the work, and fail in the same way.
+        Settle(_resultError is { } cause && Contains(error, cause) ? Verdict.Reject(reason) : Verdict.Retry(reason));
     }
+
+    private static bool Contains(Exception? error, Exception cause) => error == cause || error switch
+    {
+        null => false,
+        AggregateException all => all.InnerExceptions.Any(one => Contains(one, cause)),
+        _ => Contains(error.InnerException, cause),
+    };
 
     private void FetchFailed(Exception error)
     {
@@ -161,7 +174,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         if (_timedOut) FailedByTimeout(error);
         else if (IsUnfetched && _retryReason is not null) FetchFailed(new TimeoutException(_retryReason, error));
         if (_settled) return;
-        Settle(_retryReason is null ? Verdict.Release : Verdict.Retry(_retryReason));
+        Settle(_retryReason is null ? Released : Verdict.Retry(_retryReason));
         LogInterruption(error is OperationCanceledException ? null : error);
     }
 
@@ -173,6 +186,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private void FailedByTimeout(Exception? cause)
     {
         _timedOut = false;
+        _resultError = null; // a cancelled handler may have set a placeholder
         Failed(new TimeoutException(_retryReason, cause), _retryReason!);
     }
 
@@ -190,21 +204,26 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Keeps a result for as long as the handler can complete the message, also after a timeout.</summary>
     public void SetResult(byte[] result) => reservation.SetResult(result, () => _decided);
 
+    /// <summary>Notes an error of <see cref="SetResult"/>, which makes a dead letter if it escapes .</summary>
+    public void ResultFailed(Exception error) => _resultError = error;
+
     /// <summary>
-    /// Sends PROGRESS once, in the latest session. A transient error or a lost session is only reported, because a
-    /// stored reservation outlasts both, and a failing handler would use an attempt.
+    /// Sends PROGRESS once, in the latest session. A transient error, a lost session or a missing capability is only
+    /// reported, because the work can continue, and a failing handler would use an attempt.
     /// </summary>
     public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
         Engine.OperationAsync(Operations.QueueProgress, reservation.Route, async () =>
         {
             if (_settled) throw Reservation.Stale();
             Session session = Engine.Latest!;
-            Request request = session.Prepare(Operations.QueueProgress, reservation.Progress(text));
             try
             {
+                Request request = session.Prepare(Operations.QueueProgress, reservation.Progress(text));
                 session.Read(Operations.QueueProgress, await session.CallAsync(request, cancellationToken));
             }
-            catch (FitzException error) when (Failures.Passes(error) || (session.Over is not null && !error.FromBroker))
+            catch (FitzException error) when (
+                Failures.Passes(error) || error.Code == ErrorCodes.ConnUnsupported
+                || (session.Over is not null && !error.FromBroker))
             {
                 Exception cause =
                     Failures.Named(Operations.QueueProgress.Name, reservation.Route, session.Over ?? error);
@@ -284,6 +303,12 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         if (runs) StartGrace();
     }
 
+    /// <summary>Cancels the handler of a job that was cancelled in the broker .</summary>
+    public void Recall()
+    {
+        if (_held) Lost(null);
+    }
+
     /// <summary>Stores or renews the reservation now, and waits for the reply.</summary>
     public Task KeepAsync()
     {
@@ -307,7 +332,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         _limit?.Dispose();
         _ = _working.CancelAsync();
         if (!_awaitsKeep) return;
-        Settle(Verdict.Release);
+        Settle(Released);
         LogInterruption();
         Engine.Loop.Post(() => consumer.Finished(this)); // the caller may be iterating over the deliveries
     }
@@ -317,7 +342,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         _limit?.Dispose();
         if (_settled) return;
-        Settle(Verdict.Release);
+        Settle(Released);
         LogInterruption();
     }
 }

@@ -25,6 +25,12 @@ public sealed class TypedStream<T>
     /// <summary>The stream. A handle that does not append can have a selector.</summary>
     public string Route { get; }
 
+    /// <summary>
+    /// Makes a dead letter of a record that does not decode at once, instead of leaving it to a newer worker. The
+    /// default is false.
+    /// </summary>
+    public bool RejectUndecodable { get; init; }
+
     /// <summary>Returns the body of a record, for a commit or a writer.</summary>
     public byte[] Encode(T value) => _records.Encode(value);
 
@@ -58,15 +64,17 @@ public sealed class TypedStream<T>
     public TypedReader<T> Follow(ReadOptions? options = null) => new(_client.Follow(Route, options), _records);
 
     /// <summary>
-    /// Is <see cref="StreamClient.ConsumeAsync"/> with a handler that also gets the decoded record. The job of a record
-    /// that does not decode is logged and becomes a dead letter whose reason names the field.
+    /// Is <see cref="StreamClient.ConsumeAsync"/> with a handler that also gets the decoded record. A record that does
+    /// not decode fails as in <see cref="TypedQueue{TJob}.ConsumeAsync"/>, and meanwhile holds up the records that are
+    /// ordered behind it.
     /// </summary>
     public Task<QueueConsumer> ConsumeAsync(
         string queue,
         Func<T, QueueMessage, CancellationToken, Task> handler,
         StreamConsumeOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        _client.ConsumeAsync(Route, queue, Handlers.Of(_records, handler), options, cancellationToken);
+        _client.ConsumeAsync(
+            Route, queue, Handlers.Of(_records, RejectUndecodable, handler), options, cancellationToken);
 }
 
 /// <summary>A <see cref="FitzStreamReader"/> that decodes each record.</summary>
