@@ -38,7 +38,7 @@ func Formats() History {
 		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
 		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
 		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
-		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages and QueueRecords, and has passed streams in StreamConsumers
+		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages, QueueRecords and ScheduleOptions, and has passed streams in StreamConsumers
 	}
 }
 

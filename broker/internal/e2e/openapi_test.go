@@ -28,6 +28,7 @@ import (
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -205,6 +206,8 @@ func TestOpenAPI(t *testing.T) {
 	}
 	for _, path := range admin.Paths() {
 		d.check(path, asked(t, at, path, "fitz.example:4192"), true) // 403
+
+		d.check(path, asked(t, at, path+"?"+strings.Repeat("x", 2*bounds.HTTPHeaderBytesMax), ""), true) // 431
 	}
 	d.checkPage(b)
 	d.checkElsewhere(at)
