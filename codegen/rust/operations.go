@@ -134,6 +134,20 @@ func (f *file) wait(op *descriptor.Operation) {
 	f.P("        let rest = crate::core::method::encode_rest(rest, %d, %s)?;", op.Wait.Milliseconds(), least)
 	f.P("        Some(Box::new(Self { %s: %s, ..self.clone() }))", member(op.Wait.Name), rest)
 	f.P("    }")
+	f.knownLonger(op)
+}
+
+// knownLonger writes how a resent long poll adds the time that it has waited to its option known_for.
+func (f *file) knownLonger(op *descriptor.Operation) {
+	field := op.KnownFor()
+	if field == nil {
+		return
+	}
+	f.P("")
+	f.P("    fn known_longer(&self, waited: %s) -> Option<Box<Self>> {", durationType)
+	f.P("        let known = %s.unwrap_or(0).saturating_add(crate::core::method::whole_millis(waited));", written(field))
+	f.P("        Some(Box::new(Self { %s: crate::core::method::unless_zero(known), ..self.clone() }))", member(field.Name))
+	f.P("    }")
 }
 
 // feed writes what the engine of registrations needs of a domain.

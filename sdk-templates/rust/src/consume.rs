@@ -4,13 +4,18 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use crate::base::error::Error;
+use crate::base::logging::{Log, REQUEST_FAILED};
 use crate::core::method::{checked, encode_route};
-use crate::generated::defaults::RETRY_BACKOFF;
-use crate::generated::methods::{StreamConsumerOrder, StreamConsumerStart, StreamCreateConsumerOptions};
+use crate::generated::bounds::STREAM_CONSUMER_WAIT_SECS_MAX;
+use crate::generated::defaults::{GAP_BACKOFF, RETRY_BACKOFF};
+use crate::generated::errors::Code;
+use crate::generated::methods::{
+    StreamConsumerOrder, StreamConsumerStart, StreamCreateConsumerOptions, StreamWatchConsumerOptions,
+};
 use crate::generated::names::operation;
 use crate::generated::routes;
 use crate::queue::client::QueueClient;
-use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
+use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler, erased};
 use crate::stream::client::StreamClient;
 
 /// The options of [`StreamClient::consume`].
@@ -68,6 +73,9 @@ impl StreamClient {
     /// `fitz-time` and, if the record has them, `fitz-type` and `fitz-metadata` (base64). Metadata above 2 KiB is
     /// replaced by `fitz-metadata-size`.
     ///
+    /// If the broker's data is replaced, as by a restore, the consumer is created again. If it is deleted, the result
+    /// stops with `stream.consumer_not_found`.
+    ///
     /// For other options, call [`create_consumer`](Self::create_consumer) and [`QueueClient::consume`].
     ///
     /// # Errors
@@ -101,6 +109,43 @@ impl StreamClient {
             paused.map_err(|error| error.named(operation::STREAM_CREATE_CONSUMER, selector))?;
             failures = failures.saturating_add(1);
         }
-        QueueClient(Arc::clone(&self.0)).consume(queue, handler, options.consume.attachments(true)).await
+        let watch = Box::pin(watch(self.clone(), queue.to_owned(), selector.to_owned(), options.create));
+        let queues = QueueClient(Arc::clone(&self.0));
+        queues.start_consumer(queue, erased(handler), options.consume.attachments(true), Some(watch)).await
+    }
+}
+
+/// Keeps one `watch_consumer` in flight, and returns the error once the consumer is gone for good (S-97).
+async fn watch(streams: StreamClient, queue: String, selector: String, create: StreamCreateConsumerOptions) -> Error {
+    let StreamCreateConsumerOptions { order, types, except_types, type_prefix, window, start, since } = create;
+    let mut options = StreamWatchConsumerOptions {
+        order,
+        types,
+        except_types,
+        type_prefix,
+        window,
+        start,
+        since,
+        receipt: Vec::new(),
+    };
+    let (engine, wait) = (streams.0.engine(), Duration::from_secs(STREAM_CONSUMER_WAIT_SECS_MAX));
+    let log = Log::new(engine.clock(), &engine.owner);
+    let mut failures = 0_u32;
+    loop {
+        let error = match streams.watch_consumer(&queue, &selector, wait, options.clone()).await {
+            Ok(receipt) => {
+                options.receipt = receipt;
+                failures = 0;
+                continue;
+            }
+            Err(error) => error,
+        };
+        match error.code() {
+            Code::StreamConsumerNotFound | Code::StreamConsumerConflict | Code::StreamInvalidSetting => return error,
+            _ if error.from_broker() => log.limited(REQUEST_FAILED.of(&queue).error(&error)),
+            _ => {} // also a missing capability, because the broker may be upgraded
+        }
+        engine.clock().sleep(engine.delay(GAP_BACKOFF, failures)).await;
+        failures = failures.saturating_add(1);
     }
 }

@@ -42,6 +42,17 @@ pub(crate) fn held_key_lost(route: &str, key: &[u8], error: &dyn Display, closed
     }
 }
 
+/// Warns of a key that blocks every holder. The owner id tells the clients of a process apart.
+pub(crate) fn key_permanent(owner: &str, route: &str, key: &[u8]) {
+    const MESSAGE: &str = "key is permanent: nobody can hold it until it is deleted";
+    let (event, key) = (name::KV_KEY_PERMANENT, String::from_utf8_lossy(key));
+    if has_no_subscriber() {
+        warn(&format!("{event} {MESSAGE:?} route={route:?} key={key:?}"));
+    } else {
+        let _ = catch_unwind(|| tracing::warn!(target: TARGET, event, owner, route, ?key, count = 0_u64, "{MESSAGE}"));
+    }
+}
+
 /// An event's name and its log message.
 #[derive(Clone, Copy)]
 pub(crate) struct Kind(&'static str, Option<&'static str>);

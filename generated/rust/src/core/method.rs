@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::engine::Open;
+use super::long_poll::outlast;
 use super::options::{check_range, check_seconds, units};
 use super::service::{Service, Then};
 use super::session::{Session, State};
@@ -104,7 +105,11 @@ pub(crate) async fn ask<R: Operation>(
     request: &R,
     needs: u64,
 ) -> Result<R::Reply, Error> {
-    client.engine().ask_as(name, request, request.wait(), needs).await
+    let engine = client.engine();
+    if R::READ_ONLY && !request.wait().is_zero() {
+        return Box::pin(engine.operation(name, request.subject(), outlast(engine, request, needs))).await;
+    }
+    engine.ask_as(name, request, request.wait(), needs).await
 }
 
 /// One reply of a paged method.

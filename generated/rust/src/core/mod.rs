@@ -6,6 +6,7 @@ mod address;
 mod backpressure;
 pub(crate) mod dial;
 pub(crate) mod engine;
+mod long_poll;
 pub(crate) mod method;
 pub(crate) mod options;
 #[cfg(feature = "quic")]

@@ -3427,6 +3427,11 @@ impl Request for QueueWaitRequest {
         let rest = crate::core::method::encode_rest(rest, 1, 0)?;
         Some(Box::new(Self { wait: rest, ..self.clone() }))
     }
+
+    fn known_longer(&self, waited: std::time::Duration) -> Option<Box<Self>> {
+        let known = self.known_for.unwrap_or(0).saturating_add(crate::core::method::whole_millis(waited));
+        Some(Box::new(Self { known_for: crate::core::method::unless_zero(known), ..self.clone() }))
+    }
 }
 
 impl Operation for QueueWaitRequest {

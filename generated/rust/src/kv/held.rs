@@ -9,19 +9,20 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::client::KvClient;
-use super::entry::check_sizes;
+use super::entry::{SetOptions, check_sizes, write};
 use super::holding::{Holding, Holds};
 use crate::base::clock::Finally;
 use crate::base::codec::Record;
-use crate::base::error::{Error, closed, invalid};
+use crate::base::error::{Error, closed, failure, invalid};
 use crate::base::operation::Request;
 use crate::core::engine::Open;
 use crate::core::method::whole_millis;
 use crate::core::options::{check_range, options};
 use crate::core::tenure::Tenure;
 use crate::generated::bounds::KV_HOLD_MS_MAX;
-use crate::generated::kv::{KvHoldRequest, KvReleaseRequest};
-use crate::generated::names::LeaseState;
+use crate::generated::errors::Code;
+use crate::generated::kv::{KvHoldRequest, KvReleaseRequest, KvVerb};
+use crate::generated::names::{LeaseState, operation};
 
 /// The options of [`KvClient::hold`].
 #[derive(Clone, Debug, Default)]
@@ -97,7 +98,14 @@ async fn hold(
         Ok((version, tenure)) => {
             let tenure = Arc::new(tenure);
             let _freed = Finally(|| _ = tenure.freed.set(Err(closed()))); // if the runtime shuts down
-            let owner = Owner { route, key, version, tenure: Arc::clone(&tenure), _client: client };
+            let owner = Owner {
+                route,
+                key,
+                version,
+                holder: holding.holder(),
+                tenure: Arc::clone(&tenure),
+                kv: KvClient(client),
+            };
             drop(granted.send(Ok(HeldKey(Arc::new(owner))))); // a handle that nobody takes releases the key
             tenure.freed.set(holding.keep(&tenure).await);
         }
@@ -119,8 +127,9 @@ struct Owner {
     route: String,
     key: Vec<u8>,
     version: u64,
+    holder: [u8; 16],
     tenure: Arc<Tenure>,
-    _client: Arc<Open>, // it lives as long as its held keys
+    kv: KvClient, // the client lives as long as its held keys
 }
 
 impl Drop for Owner {
@@ -142,8 +151,9 @@ impl HeldKey {
         &self.0.key
     }
 
-    /// The key's version, which is the fencing token: it rises with every holder, also over restarts. Pass it to
-    /// [`Commit::check`](crate::Commit::check) to write only while the key is held.
+    /// The version with which the key was inserted, which is the fencing token: it rises with every holder, also over
+    /// restarts. Pass it to [`Commit::check`](crate::Commit::check) to write only while the key is held.
+    /// [`set_value`](Self::set_value) does not change it.
     #[must_use]
     pub fn version(&self) -> u64 {
         self.0.version
@@ -173,6 +183,28 @@ impl HeldKey {
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         let tenure = Arc::clone(&self.0.tenure);
         async move { tenure.ended().await.lost }
+    }
+
+    /// Changes the key's value and keeps the hold. It returns once that is durable.
+    ///
+    /// # Errors
+    ///
+    /// `kv.hold_lost` if the key was lost, `handle.stale` if it was released, `conn.unsupported` if the broker lacks
+    /// the capability `kv_updates`, or as [`KvClient::put`].
+    pub async fn set_value(&self, value: impl AsRef<[u8]>) -> Result<(), Error> {
+        let Owner { route, key, holder, tenure, kv, .. } = &*self.0;
+        if tenure.state() != LeaseState::Held {
+            let released = || failure(Code::HandleStale, "the held key was released").named(operation::KV_PUT, route);
+            return Err(tenure.lost().unwrap_or_else(released));
+        }
+        match write(kv, KvVerb::Put, route, key, value.as_ref(), SetOptions::default(), Some(*holder)).await {
+            Err(error) if error.code() == Code::KvHoldLost => {
+                let lost = error.of_held_key(key);
+                tenure.lose(lost.clone());
+                Err(lost)
+            }
+            result => result.map(drop),
+        }
     }
 
     /// Ends the hold at once, and waits until the broker has deleted the key. The release continues if the future is

@@ -12,21 +12,22 @@ use tokio::sync::watch;
 use crate::base::clock::{Finally, random};
 use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
-use crate::base::logging::held_key_lost;
+use crate::base::logging::{held_key_lost, key_permanent};
 use crate::base::mutex::lock;
-use crate::base::operation::Request;
+use crate::base::operation::{Message, Request};
 use crate::base::telemetry::key_event;
 use crate::core::engine::Engine;
 use crate::core::method::whole_millis;
-use crate::core::service::Service;
-use crate::core::session::Session;
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State};
+use crate::core::session_io::decode;
 use crate::core::session_requests::Follow;
 use crate::core::tenure::Tenure;
 use crate::durable::writing::writer_wait;
 use crate::generated::bounds::KV_WAIT_MS_MAX;
 use crate::generated::defaults::{LOST_MARGIN_MIN, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Outcome};
-use crate::generated::kv::{KvExtendRequest, KvHoldRequest, KvReleaseRequest};
+use crate::generated::kv::{KvExtendRequest, KvHoldRequest, KvPermanent, KvReleaseRequest};
 use crate::generated::names::event as name;
 
 /// The holds of a client.
@@ -44,6 +45,16 @@ impl Holds {
 }
 
 impl Service for Holds {
+    fn pushes(&self) -> &'static [u16] {
+        &[KvPermanent::TYPE]
+    }
+
+    /// Logs that a key which this client held or waits for has no holder and no time to live (K-65).
+    fn received(&self, session: &Arc<Session>, _: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        let (push, owner) = (decode::<KvPermanent>(value)?, session.engine.owner.clone());
+        Ok(vec![Box::new(move || key_permanent(&owner, &push.concrete_route, &push.key))])
+    }
+
     fn time_left(&self) -> Duration {
         let held: Vec<_> = lock(&self.held).values().cloned().collect(); // a tenure may end when it is asked
         held.iter().map(|tenure| tenure.remaining()).min().unwrap_or(Duration::MAX)
@@ -84,6 +95,10 @@ impl Holding {
     pub fn new(engine: &Arc<Engine>, request: KvHoldRequest) -> Self {
         let request = KvHoldRequest { holder: new_holder(), ..request };
         Self { engine: Arc::clone(engine), request, may_hold: false, failed: Arc::default() }
+    }
+
+    pub fn holder(&self) -> [u8; 16] {
+        self.request.holder
     }
 
     fn ttl(&self) -> Duration {

@@ -22,6 +22,8 @@ use crate::transfer::bodies::{Files, whole_body};
 
 type Value = (Vec<u8>, Option<Attachment>);
 type Values = BTreeMap<Vec<u8>, Value>;
+/// Keys with their new values. None: the key is absent.
+type States = BTreeMap<Vec<u8>, Option<Value>>;
 
 pub(super) struct Watch {
     kv: KvClient,
@@ -30,11 +32,13 @@ pub(super) struct Watch {
     out: Output<Vec<KvChange>>,
     /// What the reader has been told. None: nothing yet.
     view: Option<Values>,
+    /// What pages have reported since. They are applied with the last one, because a page can split a transaction.
+    pending: States,
 }
 
 impl Watch {
     pub fn new(kv: KvClient, route: String, prefix: Vec<u8>, out: Output<Vec<KvChange>>) -> Self {
-        Self { kv, route, prefix, out, view: None }
+        Self { kv, route, prefix, out, view: None, pending: States::new() }
     }
 
     fn engine(&self) -> &Arc<Engine> {
@@ -75,21 +79,31 @@ impl Watch {
             wait: u32::try_from(KV_WAIT_MS_MAX).unwrap_or(u32::MAX),
             ..Default::default()
         };
-        while engine.latest().is_some_and(|session| session.can(capability::KV_CONTROL)) {
+        let can = |needs| engine.latest().is_some_and(|session| session.can(needs));
+        while can(capability::KV_CONTROL) {
+            request.paged = can(capability::KV_UPDATES).then_some(true);
+            let needs = request.paged.map_or(0, |_| capability::KV_UPDATES);
             let ask = || async {
-                match engine.ask_as(KvChangesRequest::NAME, &request, wait, 0).await {
+                match engine.ask_as(KvChangesRequest::NAME, &request, wait, needs).await {
                     Err(error) if error.code() == Code::ConnUnsupported => Ok(None),
                     reply => reply.map(Some),
                 }
             };
-            let Some(mut reply) = engine.persist(ask).await? else { break };
+            let Some(mut reply) = engine.persist(ask).await? else {
+                if request.paged.is_some() && !can(capability::KV_UPDATES) {
+                    continue; // the next session's broker is older, and may still tell changes without pages
+                }
+                break;
+            };
             request.cursor = std::mem::take(&mut reply.cursor);
             if reply.reset || self.view.is_none() {
                 self.reread().await?;
                 continue;
             }
-            match self.with_values(reply).await {
-                Ok(states) => self.apply(states).await?,
+            let more = reply.more == Some(true);
+            match self.note(reply).await {
+                Ok(()) if more => {}
+                Ok(()) => self.apply().await?,
                 // A large value is gone, because its key has been written again. A view keeps its values.
                 Err(error) if error.code() == Code::AttachmentNotFound => self.reread().await?,
                 Err(error) => return Err(error.named(KvChangesRequest::NAME, &self.route)),
@@ -98,9 +112,9 @@ impl Watch {
         Ok(())
     }
 
-    /// Returns the states of a reply's keys, after fetching their large values.
-    async fn with_values(&self, reply: KvChangesReply) -> Result<Vec<(Vec<u8>, Option<Value>)>, Error> {
-        let mut states: Vec<_> = reply.removed.into_iter().map(|named| (named.key, None)).collect();
+    /// Adds a reply's keys to the pending ones, after fetching their large values.
+    async fn note(&mut self, reply: KvChangesReply) -> Result<(), Error> {
+        self.pending.extend(reply.removed.into_iter().map(|named| (named.key, None)));
         for (index, mut pair) in reply.pairs.into_iter().enumerate() {
             let files = Files::of(reply.files.as_ref(), index);
             if files.body.is_some() {
@@ -109,16 +123,16 @@ impl Watch {
                 // A read that is given up must not leave a transfer open, for which a client that drains would wait.
                 pair.value = self.engine().apart(fetch).await.ok_or_else(closed)??;
             }
-            states.push((pair.key, Some((pair.value, files.attachment))));
+            self.pending.insert(pair.key, Some((pair.value, files.attachment)));
         }
-        Ok(states)
+        Ok(())
     }
 
-    /// Changes the view, at a cost that depends only on the number of changed keys.
-    async fn apply(&mut self, states: Vec<(Vec<u8>, Option<Value>)>) -> Result<(), Error> {
+    /// Moves the pending keys into the view, at a cost that depends only on the number of changed keys.
+    async fn apply(&mut self) -> Result<(), Error> {
         let view = self.view.get_or_insert_default();
         let mut changes = Vec::new();
-        for (key, now) in states {
+        for (key, now) in std::mem::take(&mut self.pending) {
             if view.get(&key) == now.as_ref() {
                 continue;
             }
@@ -135,6 +149,7 @@ impl Watch {
 
     /// Replaces the view by a scan.
     async fn reread(&mut self) -> Result<(), Error> {
+        self.pending.clear();
         let now = self.engine().persist(|| self.load()).await?;
         let is_first = self.view.is_none();
         let before = self.view.take().unwrap_or_default();

@@ -33,7 +33,7 @@ use crate::generated::queue::QueueTakeRequest;
 ///
 /// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
 /// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, when the consumer is
-/// closed, and when a renewal finds its job cancelled or purged. That is logged, and never completes the message.
+/// closed, and when its job is cancelled or purged. That is logged, and never completes the message.
 ///
 /// A handler cannot be dropped while it blocks its thread. If it blocks the whole runtime for so long that reservations
 /// are lost, the handlers that do not complete use an attempt, and the consumer raises its reservation to twice that
@@ -152,9 +152,20 @@ impl QueueClient {
     where
         F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
+        self.start_consumer(selector.as_ref(), erased(handler), options, None).await
+    }
+
+    /// As [`consume`](Self::consume), with a watch over the source of the queue's jobs.
+    pub(crate) async fn start_consumer(
+        &self,
+        selector: &str,
+        handler: Arc<Handler>,
+        options: ConsumeOptions,
+        watch: Option<SourceWatch>,
+    ) -> Result<QueueConsumer, Error> {
         let (engine, (sender, events)) = (self.0.engine(), mpsc::unbounded_channel());
         let consumer = Arc::new(Consumer {
-            selector: selector.as_ref().to_owned(),
+            selector: selector.to_owned(),
             options,
             events: sender,
             log: Log::new(engine.clock(), &engine.owner),
@@ -163,6 +174,7 @@ impl QueueClient {
             closed: Once::new(),
             done: Once::new(),
         });
+        engine.state::<Consumers>().add(&consumer); // already, because a recall can overtake the first reply
         let first = async {
             consumer.options.check(&consumer.selector)?;
             let ConsumeOptions { concurrency, prefetch, .. } = consumer.options;
@@ -177,9 +189,7 @@ impl QueueClient {
             }
         };
         let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
-        let handler: Arc<Handler> = Arc::new(move |message| Box::pin(handler(message)));
-        let receive = Receive::new((Arc::clone(&consumer), events), self, handler, busy, first);
-        engine.state::<Consumers>().add(&consumer);
+        let receive = Receive::new((Arc::clone(&consumer), events), self, handler, busy, first, watch);
         let ending = Arc::clone(&consumer);
         engine.spawn(background(receive.run()), move || {
             ending.stopped.set(Err(closed()));
@@ -189,16 +199,30 @@ impl QueueClient {
     }
 }
 
-pub(super) type Handler =
+pub(crate) type Handler =
     dyn Fn(QueueMessage) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>> + Send + Sync;
 
-/// What a job tells the task of its consumer. A job sends at most four, so the channel needs no limit.
+/// Hides the types of a handler and of its future.
+pub(crate) fn erased<F>(handler: impl QueueHandler<F>) -> Arc<Handler>
+where
+    F: Future<Output = Result<(), Failure>> + Send + 'static,
+{
+    Arc::new(move |message| Box::pin(handler(message)))
+}
+
+/// Runs for as long as a consumer takes messages. If it returns, the consumer stops with that error.
+pub(crate) type SourceWatch = Pin<Box<dyn Future<Output = Error> + Send>>;
+
+/// What the task of a consumer is told. A job sends at most four, and the task never waits for the program before it
+/// reads a recall, so the channel needs no limit.
 pub(super) enum Event {
     Outcome(Outcome),
     /// The handler of the job with this number has returned, so its slot is free.
     Returned(u64),
     /// The handler of the job with this number still runs after its timeout and the grace period.
     Overdue(u64),
+    /// The jobs with these message IDs were cancelled. They may belong to another consumer.
+    Recalled(Arc<[u64]>),
 }
 
 /// What the handle, the task and the jobs of a consumer share.

@@ -39,6 +39,7 @@ const TIMER_SLACK: Duration = Duration::from_millis(500);
 
 pub(super) const CLOSED: &str = "the consumer or its client was closed";
 const LOST: &str = "the reservation may have ended";
+const RECALLED: &str = "the job was cancelled";
 
 /// How far a job is with its outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,10 +54,11 @@ enum Stage {
 enum Cancellation {
     TimedOut,
     Stalled(Stall),
-    /// The consumer or client has closed, or the reservation may have ended.
+    /// The consumer or client has closed, the job was cancelled, or the reservation may have ended.
     Interrupted(&'static str),
 }
 
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 struct State {
     stage: Stage,
     /// When the reservation counts as expired.
@@ -70,6 +72,8 @@ struct State {
     kept: bool,
     /// A commit that completes the message is in flight.
     committing: bool,
+    /// The broker has announced that the job was cancelled.
+    recalled: bool,
     /// The large body that has yet to be fetched. Until then the job has not run.
     unfetched: Option<Attachment>,
     returned: bool,
@@ -108,7 +112,7 @@ impl Job {
             first_keep,
             keeps_first,
             renewal_due: first_keep.min(times_out),
-            attempt: delivery.attempt(),
+            attempt: delivery.reservation.attempt,
             state: Mutex::new(State {
                 stage: Stage::Open,
                 deadline,
@@ -117,6 +121,7 @@ impl Job {
                 stall: None,
                 kept: false,
                 committing: false,
+                recalled: false,
                 unfetched: delivery.large_body(),
                 returned: false,
                 handler: None,
@@ -134,7 +139,7 @@ impl Job {
         // Before any hook, which could end the process without using the attempt.
         if self.keeps_first && !Box::pin(self.await_first_keep()).await {
             self.detect_stall();
-            self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Settled, None);
+            self.conclude(Verdict::UNSTARTED, &[Stage::Open], Stage::Settled, None);
             return;
         }
         let job = Some((message.id, message.attempt));
@@ -172,15 +177,21 @@ impl Job {
             None => None,
         };
         if !began {
-            self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Settled, None);
+            self.conclude(Verdict::UNSTARTED, &[Stage::Open], Stage::Settled, None);
             return;
         }
         let _entered = traced.span.enter();
         match (self.cancellation(), failed) {
-            (Some(Cancellation::TimedOut), _) => self.fail(&self.timed_out(), Stage::Abandoned),
-            (Some(Cancellation::Stalled(stall)), _) => self.fail(&Failed::new(stall.to_string()), Stage::Abandoned),
+            (Some(Cancellation::TimedOut), _) => self.fail(&self.timed_out(), Verdict::retry, Stage::Abandoned),
+            (Some(Cancellation::Stalled(stall)), _) => {
+                self.fail(&Failed::new(stall.to_string()), Verdict::retry, Stage::Abandoned);
+            }
             (Some(Cancellation::Interrupted(cause)), _) => self.interrupt(cause),
-            (None, Some(failed)) => self.fail(&failed, Stage::Settled),
+            // A retry would repeat the work, and its result would not fit either.
+            (None, Some(failed)) if self.reservation.failed_of_result(&failed.reason) => {
+                self.fail(&failed, Verdict::reject, Stage::Settled);
+            }
+            (None, Some(failed)) => self.fail(&failed, Verdict::retry, Stage::Settled),
             (None, None) => self.interrupt(LOST),
         }
     }
@@ -214,13 +225,11 @@ impl Job {
         }
     }
 
-    /// Logs a failure, and retries the message unless the handler has chosen another outcome or has not started.
-    fn fail(&self, failed: &Failed, to: Stage) {
+    /// Logs a failure, and gives the message a verdict unless the handler has chosen an outcome or has not started.
+    fn fail(&self, failed: &Failed, verdict: fn(&str) -> Verdict, to: Stage) {
         if lock(&self.state).unfetched.is_some() {
             self.fail_fetch(Verdict::postpone(), &failed.reason);
-        } else if self.conclude(Verdict::retry(&failed.reason), &[Stage::Open], to, None)
-            || self.stage() == Stage::Settled
-        {
+        } else if self.conclude(verdict(&failed.reason), &[Stage::Open], to, None) || self.stage() == Stage::Settled {
             let Reservation { route, id, .. } = &*self.reservation;
             self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(&failed.reason));
         }
@@ -228,7 +237,10 @@ impl Job {
 
     /// Releases the message of a cancelled handler and logs that, unless the message has an outcome.
     pub(super) fn interrupt(&self, cause: &str) {
-        if self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Abandoned, None) {
+        let State { unfetched, kept, .. } = *lock(&self.state);
+        let unstarted = unfetched.is_some() || self.keeps_first && !kept;
+        let release = if unstarted { Verdict::UNSTARTED } else { Verdict::RELEASE };
+        if self.conclude(release, &[Stage::Open], Stage::Abandoned, None) {
             let Reservation { route, id, .. } = &*self.reservation;
             self.consumer.log.limited(INTERRUPTED.of(route).job(*id, self.attempt).error(cause));
         }
@@ -277,17 +289,20 @@ impl Job {
         self.reservation.set_result(result)
     }
 
-    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. An error that passes is
-    /// only logged, because the handler outlasts it.
+    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. A transient error or a
+    /// missing capability is only logged, because it must not cost the job an attempt.
     pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
         if lock(&self.state).stage != Stage::Open {
             return Err(already_settled());
         }
         let Reservation { route, id, session, .. } = &*self.reservation;
         let session = self.engine().session().unwrap_or_else(|| Arc::clone(session));
-        session.require(request.needs())?;
-        match session.exchange(request).await {
-            Err(error) if error.passes() || error.is_unsent() => {
+        let report = async {
+            session.require(request.needs())?;
+            session.exchange(request).await
+        };
+        match report.await {
+            Err(error) if error.passes() || error.is_unsent() || error.code() == Code::ConnUnsupported => {
                 self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
                 Ok(())
             }
@@ -318,7 +333,7 @@ impl Job {
     /// Retries the message of a handler that blocks beyond its timeout, and tells the consumer.
     pub(super) fn mark_overdue(&self) {
         if self.stage() == Stage::Open {
-            self.fail(&self.timed_out(), Stage::Abandoned);
+            self.fail(&self.timed_out(), Verdict::retry, Stage::Abandoned);
         }
         let _ = self.consumer.events.send(Event::Overdue(self.number));
     }
@@ -349,7 +364,7 @@ impl Job {
     /// or while it commits.
     fn cancellation(&self) -> Option<Cancellation> {
         let now = self.engine().clock().now();
-        let State { stage, deadline, times_out, stall, kept, committing, .. } = *lock(&self.state);
+        let State { stage, deadline, times_out, stall, kept, committing, recalled, .. } = *lock(&self.state);
         let reserved = stage == Stage::Open && !committing;
         if let Some(stall) = stall.filter(|_| reserved) {
             Some(Cancellation::Stalled(stall))
@@ -357,6 +372,8 @@ impl Job {
             Some(Cancellation::TimedOut)
         } else if self.consumer.closed.happened() || self.engine().closed.happened() {
             Some(Cancellation::Interrupted(CLOSED))
+        } else if reserved && recalled {
+            Some(Cancellation::Interrupted(RECALLED))
         } else {
             let lost = reserved && (now >= deadline || !kept && self.reservation.session.is_over());
             lost.then_some(Cancellation::Interrupted(LOST))
@@ -367,8 +384,8 @@ impl Job {
     /// they run on time, so that is no stall.
     fn detect_stall(&self) {
         let now = self.engine().clock().now();
-        let State { stage, deadline, pulse: (from, due), kept, .. } = *lock(&self.state);
-        if stage != Stage::Open || now < due.saturating_add(TIMER_SLACK) {
+        let State { stage, deadline, pulse: (from, due), kept, recalled, .. } = *lock(&self.state);
+        if stage != Stage::Open || recalled || now < due.saturating_add(TIMER_SLACK) {
             return;
         }
         let ends = if kept { deadline } else { deadline.min(self.reservation.session.times_out()) };
@@ -430,15 +447,23 @@ impl Job {
         self.wake();
     }
 
+    /// Cancels the handler and stops the renewals, because the job was cancelled.
+    pub(super) fn recall(&self) {
+        self.detect_stall();
+        lock(&self.state).recalled = true;
+        self.changed.notify_waiters();
+        self.wake();
+    }
+
     /// Waits until the handler may start, and returns when it times out.
     pub(super) async fn may_start(&self) -> Duration {
         self.until(|state| state.kept || !self.keeps_first).await;
         lock(&self.state).times_out
     }
 
-    /// Waits until the message has an outcome.
+    /// Waits until the message needs no reservation: it has an outcome, or its job was cancelled.
     pub(super) async fn concluded(&self) {
-        self.until(|state| state.stage != Stage::Open).await;
+        self.until(|state| state.stage != Stage::Open || state.recalled).await;
     }
 
     /// Waits until the message has no outcome and no commit in flight. After an outcome it never returns.

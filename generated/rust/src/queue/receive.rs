@@ -2,7 +2,7 @@
 
 //! The task of a consumer: it takes messages for free slots, starts their handlers, and stops in order.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::future::pending;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
 use super::client::QueueClient;
-use super::consumer::{Consumer, Event, Handler};
+use super::consumer::{Consumer, Event, Handler, SourceWatch};
 use super::delivery::{Delivery, take};
 use super::job::{CLOSED, Job};
 use super::message::{Holder, Reservation, Verdict};
@@ -25,7 +25,7 @@ use crate::base::logging::{CONSUMER_FAILED, HANDLER_FAILED, REQUEST_FAILED, STUC
 use crate::core::engine::Engine;
 use crate::core::session::{Busy, Session, Work};
 use crate::generated::bounds::{QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX};
-use crate::generated::defaults::{GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_STUCK_LOG_INTERVAL};
+use crate::generated::defaults::{GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_STUCK_LOG_INTERVAL, QUEUE_TIMEOUT_GRACE};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 
@@ -46,6 +46,9 @@ pub(super) struct Receive {
     awaited: Option<watch::Receiver<()>>,
     /// The TAKE in flight. Dropping it cancels the request, and releases what still arrives.
     take: Option<Pin<Box<dyn Future<Output = Taken> + Send>>>,
+    /// The jobs that were cancelled since that TAKE was sent. A recall can overtake the reply.
+    recalled: BTreeSet<u64>,
+    watch: Option<SourceWatch>,
     /// Failed TAKEs in a row, and when the next one may be sent.
     failures: u32,
     take_after: Duration,
@@ -71,6 +74,7 @@ impl Receive {
         handler: Arc<Handler>,
         busy: Busy,
         first: Vec<Delivery>,
+        watch: Option<SourceWatch>,
     ) -> Self {
         let engine = Arc::clone(queues.0.engine());
         let now = engine.clock().now();
@@ -84,6 +88,8 @@ impl Receive {
             busy: Some(busy),
             awaited: Some(engine.state::<Consumers>().running.subscribe()),
             take: None,
+            recalled: BTreeSet::new(),
+            watch,
             failures: 0,
             take_after: Duration::ZERO,
             buffer: first.into_iter().map(|delivery| (delivery, now)).collect(),
@@ -115,6 +121,7 @@ impl Receive {
                     () = &mut changed => break,
                     taken = maybe(self.take.as_mut()) => self.taken(taken),
                     () = self.outcomes.answered(&self.engine, &self.consumer.log) => {}
+                    error = maybe(self.watch.as_mut()) => self.fail(error, self.engine.clock().now()),
                     Some(event) = self.events.recv() => {
                         self.note(event);
                         if self.running.jobs().len() > 1 {
@@ -179,6 +186,23 @@ impl Receive {
             Event::Outcome(outcome) => self.outcomes.add(outcome),
             Event::Returned(number) => self.running.remove(number),
             Event::Overdue(number) => self.running.mark_overdue(number),
+            Event::Recalled(ids) => self.recall(&ids.iter().copied().collect()),
+        }
+    }
+
+    /// Cancels the handlers of cancelled jobs, and releases those that have not started.
+    fn recall(&mut self, ids: &BTreeSet<u64>) {
+        self.running.jobs().filter(|job| ids.contains(&job.reservation.id)).for_each(|job| job.recall());
+        for (delivery, arrived) in std::mem::take(&mut self.buffer) {
+            if ids.contains(&delivery.reservation.id) {
+                self.release(&delivery);
+            } else {
+                self.buffer.push_back((delivery, arrived));
+            }
+        }
+        // Beyond the limit, a job's first KEEP finds it cancelled.
+        if self.take.is_some() && (self.recalled.len() as u64) < SDK_QUEUE_UNSETTLED_MAX {
+            self.recalled.extend(ids);
         }
     }
 
@@ -196,6 +220,9 @@ impl Receive {
             self.note(event);
         }
         self.check_stuck(now);
+        if self.stopped_at.is_some() {
+            self.watch = None;
+        }
         let taking = self.stopped_at.is_none() && !self.leaving;
         if taking {
             self.start_handlers(now);
@@ -262,11 +289,14 @@ impl Receive {
         2 * runs >= self.consumer.options.concurrency as usize
     }
 
-    fn retry_unstarted(&mut self, delivery: &Delivery) {
+    /// Settles a job that is hogging. That uses an attempt, as one more timeout would, but never the last: that is left
+    /// to a consumer that starts it.
+    fn pass_over(&mut self, message: &Arc<Reservation>) {
         const REASON: &str = "earlier runs of this job have not returned";
-        let Reservation { route, id, .. } = &*delivery.reservation;
-        self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, delivery.attempt()).error(REASON));
-        self.outcomes.add(Outcome::new(&delivery.reservation, Verdict::retry(REASON), None));
+        self.consumer.log.always(HANDLER_FAILED.of(&message.route).job(message.id, message.attempt).error(REASON));
+        let verdict =
+            if message.is_last_attempt() { Verdict::snooze(QUEUE_TIMEOUT_GRACE) } else { Verdict::retry(REASON) };
+        self.outcomes.add(Outcome::new(message, verdict, None));
     }
 
     fn free_slots(&self) -> usize {
@@ -282,7 +312,7 @@ impl Receive {
                 continue;
             }
             if self.is_hogging(&delivery.reservation) {
-                self.retry_unstarted(&delivery);
+                self.pass_over(&delivery.reservation);
                 continue;
             }
             self.started += 1;
@@ -312,7 +342,7 @@ impl Receive {
     }
 
     fn release(&mut self, delivery: &Delivery) {
-        self.outcomes.add(Outcome::new(&delivery.reservation, Verdict::RELEASE, None));
+        self.outcomes.add(Outcome::new(&delivery.reservation, Verdict::UNSTARTED, None));
     }
 
     /// Starts a TAKE if none is in flight, and a slot is free or half of the buffer is used.
@@ -330,6 +360,7 @@ impl Receive {
             return;
         }
         let (session, request) = (Arc::clone(session), self.consumer.request(wanted, QUEUE_WAIT_SECS_MAX));
+        self.recalled.clear();
         self.take = Some(Box::pin(async move { take(&session, &request).await }));
     }
 
@@ -340,7 +371,7 @@ impl Receive {
             Ok(deliveries) => {
                 self.failures = 0;
                 for delivery in deliveries {
-                    if delivery.reservation.session.is_over() {
+                    if delivery.reservation.session.is_over() || self.recalled.contains(&delivery.reservation.id) {
                         self.release(&delivery);
                     } else {
                         self.buffer.push_back((delivery, now));

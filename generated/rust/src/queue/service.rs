@@ -6,15 +6,16 @@ use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::watch;
 
-use super::consumer::Consumer;
+use super::consumer::{Consumer, Event};
 use crate::base::clock::Once;
 use crate::base::error::Error;
 use crate::base::mutex::lock;
 use crate::base::operation::{Message, Request};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State, Work};
+use crate::core::session_io::decode;
 use crate::core::subscription::{Notice, QueueBacklog, SubscriptionEvent};
-use crate::generated::queue::{QueueNotify, QueueSettleRequest, QueueTakeRequest};
+use crate::generated::queue::{QueueNotify, QueueRecall, QueueSettleRequest, QueueTakeRequest};
 use crate::generated::registry::domain;
 use crate::generated::routes;
 
@@ -46,7 +47,22 @@ impl Consumers {
     }
 }
 
-impl Service for Consumers {}
+impl Service for Consumers {
+    fn pushes(&self) -> &'static [u16] {
+        &[QueueRecall::TYPE]
+    }
+
+    /// Tells every consumer which jobs were cancelled.
+    fn received(&self, _: &Arc<Session>, _: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        let ids: Arc<[u64]> = decode::<QueueRecall>(value)?.message_ids.into();
+        let consumers: Vec<_> = lock(&self.started).iter().filter_map(Weak::upgrade).collect();
+        Ok(vec![Box::new(move || {
+            for consumer in consumers {
+                let _ = consumer.events.send(Event::Recalled(Arc::clone(&ids))); // its task may have ended
+            }
+        })])
+    }
+}
 
 /// Returns when the consumers are ready to leave the session, and every cancelled TAKE and SETTLE is answered.
 pub(crate) async fn settled(session: &Session) {

@@ -11,7 +11,7 @@ use crate::base::handler::boxed;
 use crate::core::options::Failure;
 use crate::generated::errors::Code;
 use crate::generated::names::operation::QUEUE_PROCESS;
-use crate::queue::message::QueueMessage;
+use crate::queue::message::{QueueMessage, RetryOptions};
 
 type Handling = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
 
@@ -42,6 +42,7 @@ pub fn handler<T, M, R, E: Into<Box<dyn std::error::Error + Send + Sync>> + 'sta
 pub(super) fn decoding<T: Send + 'static, R: Send + 'static, F>(
     jobs: Payload<T>,
     results: Option<Payload<R>>,
+    reject_undecodable: bool,
     handler: impl Fn(T, QueueMessage) -> F + Send + Sync + 'static,
 ) -> impl Fn(QueueMessage) -> Handling + Send + Sync + 'static
 where
@@ -54,7 +55,8 @@ where
             let (jobs, results, handler) = &*shared;
             let job = match jobs.decode(QUEUE_PROCESS, &message.route, "the job", &message.body) {
                 Ok(job) => job,
-                Err(error) => return reject(&message, error).await,
+                Err(error) if reject_undecodable => return reject(&message, error).await,
+                Err(error) => return retry_undecodable(&message, error).await,
             };
             let body = std::mem::take(&mut message.body); // so that it is not copied
             let mut given = message.clone();
@@ -87,6 +89,17 @@ fn set_result<R: 'static>(message: &QueueMessage, results: &Payload<R>, result: 
 /// Makes a job a dead letter, since a retry would fail in the same way. It returns the error for the consumer to log.
 async fn reject(message: &QueueMessage, error: Error) -> Result<(), Failure> {
     // If this fails, the message already has an outcome or is redelivered.
-    let _ = message.reject(format!("{}: {}", error.code(), error.text())).await;
+    let _ = message.reject(reason(&error)).await;
     Err(error.into())
+}
+
+/// Leaves a job that does not decode to a newer worker. It returns the error for the consumer to log.
+async fn retry_undecodable(message: &QueueMessage, error: Error) -> Result<(), Failure> {
+    // If this fails, the message already has an outcome or is redelivered.
+    let _ = message.retry(reason(&error), RetryOptions::default().undecodable(true)).await;
+    Err(error.into())
+}
+
+fn reason(error: &Error) -> String {
+    format!("{}: {}", error.code(), error.text())
 }

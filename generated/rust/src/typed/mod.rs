@@ -39,6 +39,7 @@ mod codec;
 mod handler;
 mod items;
 mod json;
+mod keep;
 mod kv;
 mod notice;
 mod portable;

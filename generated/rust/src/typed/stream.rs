@@ -22,9 +22,10 @@ use crate::stream::reader::{ReadOptions, StreamReader, StreamRecord};
 pub struct Stream<T> {
     client: StreamClient,
     payload: Payload<T>,
+    reject_undecodable: bool,
 }
 
-handle!(Stream<T> { client });
+handle!(Stream<T> { client, reject_undecodable });
 
 impl<T: Send + 'static> Stream<T> {
     /// Returns a handle whose records are JSON.
@@ -37,7 +38,18 @@ impl<T: Send + 'static> Stream<T> {
 
     /// Returns a handle with another codec.
     pub fn with_codec(client: &Client, route: impl AsRef<str>, codec: impl Codec<T>) -> Self {
-        Self { client: client.stream().clone(), payload: Payload::new(route.as_ref(), codec) }
+        Self {
+            client: client.stream().clone(),
+            payload: Payload::new(route.as_ref(), codec),
+            reject_undecodable: false,
+        }
+    }
+
+    /// Makes the handle's consumers turn a record that does not decode into a dead letter at once, instead of leaving it
+    /// to a newer worker. The default is false.
+    #[must_use]
+    pub fn reject_undecodable(self, reject_undecodable: bool) -> Self {
+        Self { reject_undecodable, ..self }
     }
 
     /// Returns a record's body, for a commit or for a [`StreamEntry`] with a type, metadata or headers.
@@ -85,9 +97,9 @@ impl<T: Send + 'static> Stream<T> {
         })
     }
 
-    /// Hands the records to a handler as jobs of a queue. One that does not decode becomes a dead letter without
-    /// reaching the handler, and is logged. For captured state or another error type, see
-    /// [`handler`](super::handler()).
+    /// Hands the records to a handler as jobs of a queue. One that does not decode fails as in
+    /// [`Queue::consume`](super::Queue::consume), and meanwhile holds up the records that are ordered after it. For
+    /// captured state or another error type, see [`handler`](super::handler()).
     ///
     /// # Errors
     ///
@@ -101,6 +113,7 @@ impl<T: Send + 'static> Stream<T> {
     where
         F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        self.client.consume(self.route(), queue, decoding(self.payload.clone(), None, handler), options).await
+        let handler = decoding(self.payload.clone(), None, self.reject_undecodable, handler);
+        self.client.consume(self.route(), queue, handler, options).await
     }
 }

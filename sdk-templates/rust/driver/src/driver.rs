@@ -78,7 +78,7 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
     parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
     max_messages max_bytes number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events \
-    options text keys order window opentelemetry ";
+    options text keys order window opentelemetry undecodable ";
 
 impl Driver {
     pub fn new() -> Arc<Self> {
@@ -213,7 +213,7 @@ pub fn hello() -> Value {
     let mut features = vec![
         "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
         "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule", "transfer",
-        "levels", "workers", "drops", "kv_control", "stream_control", "opentelemetry",
+        "levels", "workers", "drops", "kv_control", "kv_updates", "stream_control", "opentelemetry",
     ];
     if cfg!(feature = "quic") {
         features.push("quic");

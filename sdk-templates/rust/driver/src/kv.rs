@@ -49,7 +49,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     match call.handle(&call.of)? {
         Handle::Client(client) => with_client(act, call, client.kv()).await,
         Handle::Transaction(tx) => in_transaction(act, call, &tx).await,
-        Handle::HeldKey(held) => with_held_key(act, &held).await,
+        Handle::HeldKey(held) => with_held_key(act, call, &held).await,
         _ => mistake(call),
     }
 }
@@ -115,7 +115,7 @@ fn keep_held_key(call: &Call, held: HeldKey) -> Value {
     written
 }
 
-async fn with_held_key(act: &str, held: &HeldKey) -> Outcome {
+async fn with_held_key(act: &str, call: &Call, held: &HeldKey) -> Outcome {
     match act {
         "held" => {
             let state = held.state();
@@ -126,6 +126,7 @@ async fn with_held_key(act: &str, held: &HeldKey) -> Outcome {
                 "why": held.lost().as_ref().map(describe_error),
             }))
         }
+        "set_value" => Ok(held.set_value(call.bytes("bytes")?).await.map(|()| Value::Null)?),
         "release" => Ok(held.release().await.map(|()| Value::Null)?),
         _ => unsupported(act),
     }

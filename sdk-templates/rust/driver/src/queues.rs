@@ -81,7 +81,9 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         "progress" => message()?.progress(call.word("text")).await?,
         "complete" => message()?.complete().await?,
         "retry" => {
-            let options = RetryOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default());
+            let options = RetryOptions::default()
+                .delay(call.ms("delay_ms")?.unwrap_or_default())
+                .undecodable(call.flag("undecodable"));
             message()?.retry(call.word("reason"), options).await?;
         }
         "reject" => message()?.reject(call.word("reason")).await?,

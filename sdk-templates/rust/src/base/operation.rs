@@ -42,6 +42,11 @@ pub(crate) trait Request: Record {
     fn with_wait(&self, _rest: Duration) -> Option<Box<Self>> {
         None
     }
+
+    /// Returns a copy whose option `known_for` is longer by the time already waited, if it has that option.
+    fn known_longer(&self, _waited: Duration) -> Option<Box<Self>> {
+        None
+    }
 }
 
 /// How a session treats a request.

@@ -1,5 +1,6 @@
 //! Reads and writes of one key, each in one request.
 
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use super::client::KvClient;
@@ -8,11 +9,13 @@ use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
 use crate::core::method::{checked, decode_instant, unless_zero, whole_millis};
 use crate::core::options::{check_range, options};
+use crate::core::session::Session;
 use crate::durable::transaction::WriteOptions;
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX};
 use crate::generated::kv::{KvPutRequest, KvReadRequest, KvVerb, KvWriteRequest};
 use crate::generated::names::operation;
+use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, move_out, store_bodies, whole_body};
 
@@ -97,8 +100,9 @@ impl KvClient {
         Ok(Some(KvEntry { value, version: row.version, expires_at, attachment: files.attachment }))
     }
 
-    /// Sets the value of a key, and clears its time to live. While the keyspace has an open update, this waits for its
-    /// turn, at most for the request timeout.
+    /// Sets the value of a key, and clears its time to live. It also ends the hold of a held key, which
+    /// [`HeldKey::set_value`](crate::HeldKey::set_value) keeps. While the keyspace has an open update, this waits for
+    /// its turn, at most for the request timeout.
     ///
     /// # Errors
     ///
@@ -127,7 +131,7 @@ impl KvClient {
         value: impl AsRef<[u8]>,
         options: SetOptions,
     ) -> Result<u64, Error> {
-        write(self, KvVerb::Put, route.as_ref(), key.as_ref(), value.as_ref(), options).await
+        write(self, KvVerb::Put, route.as_ref(), key.as_ref(), value.as_ref(), options, None).await
     }
 
     /// Sets the value of a key that is absent.
@@ -142,7 +146,7 @@ impl KvClient {
         value: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> Result<(), Error> {
-        write(self, KvVerb::Insert, route.as_ref(), key.as_ref(), value.as_ref(), unconditional(options))
+        write(self, KvVerb::Insert, route.as_ref(), key.as_ref(), value.as_ref(), unconditional(options), None)
             .await
             .map(drop)
     }
@@ -159,7 +163,7 @@ impl KvClient {
         options: WriteOptions,
     ) -> Result<(), Error> {
         checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
-        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options)).await.map(drop)
+        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options), None).await.map(drop)
     }
 
     /// Removes a key only if it has a version. Version 0 requires that the key is absent.
@@ -176,19 +180,22 @@ impl KvClient {
     ) -> Result<(), Error> {
         checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
         let options = unconditional(options).if_version(version);
-        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options).await.map(drop)
+        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options, None).await.map(drop)
     }
 }
 
-async fn write(
+/// Writes a key. With a holder ID, it writes only a key of that holder, and keeps the hold.
+pub(super) async fn write(
     kv: &KvClient,
     verb: KvVerb,
     route: &str,
     key: &[u8],
     value: &[u8],
     options: SetOptions,
+    holder: Option<[u8; 16]>,
 ) -> Result<u64, Error> {
     let engine = kv.0.engine();
+    let needs = holder.map_or(0, |_| capability::KV_UPDATES); // an older broker would end the hold
     let name = match verb {
         KvVerb::Put => operation::KV_PUT,
         KvVerb::Insert => operation::KV_INSERT,
@@ -206,15 +213,22 @@ async fn write(
             ttl: encode_ttl(options.ttl)?,
             if_version: options.if_version,
             files: attached(options.attachment),
+            holder,
             ..Default::default()
         };
         let large = move_out(engine, &mut request)?;
         check_sizes(route, key, &request.value)?;
+        if !large.is_empty() {
+            engine.session().map_or(Ok(()), |session| session.require(needs))?; // saves the upload
+        }
         store_bodies(engine, &mut request, &large).await?;
         drop(large);
         let request = &request;
-        let reply = until_accepted(engine, route, |session| async move { write_once(&session, request).await }).await?;
-        Ok(reply.version)
+        let attempt = |session: Arc<Session>| async move {
+            session.require(needs)?;
+            write_once(&session, request).await
+        };
+        Ok(until_accepted(engine, route, attempt).await?.version)
     };
     engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small
 }

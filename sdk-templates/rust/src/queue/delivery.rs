@@ -6,7 +6,7 @@ use std::time::Duration;
 use tracing::Span;
 
 use super::client::QueueClient;
-use super::message::{Holder, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
+use super::message::{Holder, MARK_BYTES, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
 use super::stale::StaleMessages;
 use crate::base::error::{Error, violation};
 use crate::base::operation::Request;
@@ -36,10 +36,6 @@ pub(crate) struct Delivery {
 }
 
 impl Delivery {
-    pub fn attempt(&self) -> u32 {
-        self.details.attempt
-    }
-
     /// Whether this is a last attempt, which must be kept before its handler starts.
     pub(super) fn keeps_first(&self) -> bool {
         self.details.keep_first == Some(true)
@@ -131,13 +127,13 @@ fn route<'a>(selector: &'a str, delivery: &'a QueueDelivery) -> &'a str {
     delivery.concrete_route.as_deref().unwrap_or(selector)
 }
 
-/// Makes messages ready again without using an attempt, and does not wait.
+/// Makes messages that the program has not seen ready again without using an attempt, and does not wait.
 fn release(session: &Session, selector: &str, deliveries: &[(QueueDelivery, Files)]) {
     for run in deliveries.chunk_by(|(a, _), (b, _)| a.concrete_route == b.concrete_route) {
         let route = route(selector, &run[0].0);
-        let fit = session.value_max().saturating_sub(SETTLE_BYTES + route.len()) / SETTLEMENT_BYTES;
+        let fit = session.value_max().saturating_sub(SETTLE_BYTES + route.len()) / (SETTLEMENT_BYTES + MARK_BYTES);
         for part in run.chunks(fit.max(1)) {
-            let settlements = part.iter().map(|(one, _)| Verdict::RELEASE.of(one.message_id, one.token, one.sent_at));
+            let settlements = part.iter().map(|(one, _)| Verdict::UNSTARTED.of(one.message_id, one.token, one.sent_at));
             let request = QueueSettleRequest {
                 route: route.to_owned(),
                 settlements: settlements.collect(),

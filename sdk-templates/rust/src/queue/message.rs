@@ -19,9 +19,11 @@ use crate::core::method::{checked, unless_zero, whole_millis};
 use crate::core::options::{check_range, options};
 use crate::core::session::Session;
 use crate::durable::writing::write_once;
-use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RESULT_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
+use crate::generated::bounds::{
+    QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RESULT_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX,
+};
 use crate::generated::commit::CommitPartComplete;
-use crate::generated::defaults::QUEUE_FETCH_PAUSE;
+use crate::generated::defaults::{QUEUE_FETCH_PAUSE, QUEUE_UNDECODABLE_ATTEMPTS};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
@@ -99,12 +101,17 @@ impl fmt::Debug for QueueMessage {
 #[derive(Clone, Debug, Default)]
 pub struct RetryOptions {
     delay: Duration,
+    undecodable: bool,
 }
 
 options!(RetryOptions {
     /// How long the broker holds the message back, rounded up to milliseconds and at most a year. The default, zero,
     /// selects the broker's backoff, which grows with the message's attempts.
     delay: Duration,
+    /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
+    /// becomes a dead letter after an hour of such retries (`queue_undecodable_ms`), or at its 24th attempt if the
+    /// broker lacks the capability `job_endings`.
+    undecodable: bool,
 });
 
 impl QueueMessage {
@@ -131,10 +138,14 @@ impl QueueMessage {
     /// # Errors
     ///
     /// `config.invalid` above 16 KiB (`queue_result_bytes_max`), `conn.unsupported` if the broker lacks the capability
-    /// `job_control`, or `handle.stale` if this delivery already has an outcome or its commit is in flight.
+    /// `job_control`, or `handle.stale` if this delivery already has an outcome or its commit is in flight. If a
+    /// handler fails with one of the first two, its job becomes a dead letter, because a retry would repeat the work
+    /// and fail again.
     pub fn set_result(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
+        let reservation = self.holder.reservation();
+        checked(operation::QUEUE_COMPLETE, &self.route, || reservation.check_result(body.as_ref().len()))
+            .inspect_err(|error| *lock(&reservation.result_error) = Some(error.clone()))?;
         checked(operation::QUEUE_COMPLETE, &self.route, || {
-            self.holder.reservation().check_result(body.as_ref().len())?;
             let result = unless_zero(body.as_ref().to_vec());
             match &self.holder {
                 Holder::Caller(reservation) => reservation.set_result(result),
@@ -144,21 +155,22 @@ impl QueueMessage {
     }
 
     /// Reports how far the job has come, and returns when the broker has answered. [`get`](QueueClient::get) returns
-    /// the last text until the reservation ends. It does not extend the reservation. In a handler, a lost connection or
-    /// a transient error is only logged.
+    /// the last text until the reservation ends. It does not extend the reservation. The text is cut to 256 bytes
+    /// (`queue_progress_bytes_max`) at a character boundary. In a handler, a lost connection, a transient error or a
+    /// missing capability is only logged.
     ///
     /// # Errors
     ///
-    /// `config.invalid` above 256 bytes (`queue_progress_bytes_max`), `conn.unsupported` if the broker lacks the
-    /// capability `job_control`, `handle.stale` if this delivery already has an outcome or has ended with its session,
-    /// or the error of the request, such as `queue.message_not_found` for a job that was cancelled.
+    /// `conn.unsupported` if the broker lacks the capability `job_control`, `handle.stale` if this delivery already has
+    /// an outcome or has ended with its session, or the error of the request, such as `queue.message_not_found` for a
+    /// job that was cancelled.
     pub async fn progress(&self, text: impl AsRef<str>) -> Result<(), Error> {
         let reservation = self.holder.reservation();
         let request = QueueProgressRequest {
             route: reservation.route.clone(),
             message_id: reservation.id,
             token: reservation.token,
-            progress: text.as_ref().to_owned(),
+            progress: cut_text(text.as_ref(), QUEUE_PROGRESS_BYTES_MAX).to_owned(),
             ..Default::default()
         };
         let run = async {
@@ -228,7 +240,13 @@ impl QueueMessage {
     /// delay above a year, or the error of the request.
     pub async fn retry(&self, reason: impl AsRef<str>, options: RetryOptions) -> Result<(), Error> {
         let delay = unless_zero(self.milliseconds(options.delay)?);
-        self.settle(Verdict { delay, ..Verdict::retry(reason.as_ref()) }).await
+        let Reservation { session, attempt, max_attempts, .. } = self.holder.reservation();
+        let is_endless = max_attempts.is_none() && !session.can(capability::JOB_ENDINGS);
+        if options.undecodable && is_endless && *attempt >= QUEUE_UNDECODABLE_ATTEMPTS {
+            return self.reject(reason).await; // that broker would retry it forever
+        }
+        let mark = (options.undecodable && session.can(capability::JOB_ENDINGS)).then_some(Mark::Undecodable);
+        self.settle(Verdict { delay, mark, ..Verdict::retry(reason.as_ref()) }).await
     }
 
     /// Makes the message a dead letter with a reason, and returns once that is durable.
@@ -237,7 +255,7 @@ impl QueueMessage {
     ///
     /// As [`retry`](Self::retry).
     pub async fn reject(&self, reason: impl AsRef<str>) -> Result<(), Error> {
-        self.settle(Verdict { outcome: QueueOutcome::Reject, ..Verdict::retry(reason.as_ref()) }).await
+        self.settle(Verdict::reject(reason.as_ref())).await
     }
 
     /// Postpones the message without using an attempt, and returns once that is durable. The delay is rounded up to
@@ -247,8 +265,8 @@ impl QueueMessage {
     ///
     /// As [`retry`](Self::retry).
     pub async fn snooze(&self, delay: Duration) -> Result<(), Error> {
-        let delay = Some(self.milliseconds(delay)?);
-        self.settle(Verdict { outcome: QueueOutcome::Snooze, delay, reason: None }).await
+        self.milliseconds(delay)?;
+        self.settle(Verdict::snooze(delay)).await
     }
 
     fn milliseconds(&self, delay: Duration) -> Result<u64, Error> {
@@ -276,26 +294,60 @@ pub(super) const SETTLEMENT_BYTES: usize = 4 * size_of::<u64>() + 3 * size_of::<
 /// The most that a result adds to a SETTLE besides its bytes: its index, flag and length, and the flags and count that
 /// precede the first one.
 pub(super) const RESULT_BYTES: usize = 3 * size_of::<u32>() + 3 * size_of::<u8>();
+/// The most that a [`Mark`] adds to a SETTLE: its index and flags, and the flags and count that precede the first one.
+pub(super) const MARK_BYTES: usize = 2 * size_of::<u32>() + 11 * size_of::<u8>();
+
+/// What a broker with the capability `job_endings` is told besides the outcome.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mark {
+    Unstarted,
+    Undecodable,
+}
+
+/// Removes the marks that a session's broker does not know. It would reject the whole request.
+pub(super) fn drop_unsupported_marks(request: &mut QueueSettleRequest, session: &Session) {
+    if !session.can(capability::JOB_ENDINGS) {
+        for settlement in &mut request.settlements {
+            (settlement.unstarted, settlement.undecodable) = (None, None);
+        }
+    }
+}
 
 /// An outcome with its delay and reason.
 pub(crate) struct Verdict {
     outcome: QueueOutcome,
     delay: Option<u64>,
     reason: Option<String>,
+    mark: Option<Mark>,
 }
 
 impl Verdict {
-    pub(super) const COMPLETE: Self = Self { outcome: QueueOutcome::Complete, delay: None, reason: None };
-    pub(super) const RELEASE: Self = Self { outcome: QueueOutcome::Release, delay: None, reason: None };
+    pub(super) const COMPLETE: Self = Self::plain(QueueOutcome::Complete);
+    pub(super) const RELEASE: Self = Self::plain(QueueOutcome::Release);
+    /// Releases a message that the program has not seen, which returns its token to the queue's rate.
+    pub(super) const UNSTARTED: Self =
+        Self { outcome: QueueOutcome::Release, delay: None, reason: None, mark: Some(Mark::Unstarted) };
+
+    const fn plain(outcome: QueueOutcome) -> Self {
+        Self { outcome, delay: None, reason: None, mark: None }
+    }
 
     pub fn retry(reason: &str) -> Self {
         let reason = unless_zero(cut_text(reason, QUEUE_REASON_BYTES_MAX).to_owned());
-        Self { outcome: QueueOutcome::Retry, delay: None, reason }
+        Self { reason, ..Self::plain(QueueOutcome::Retry) }
+    }
+
+    pub(super) fn reject(reason: &str) -> Self {
+        Self { outcome: QueueOutcome::Reject, ..Self::retry(reason) }
+    }
+
+    pub(super) fn snooze(delay: Duration) -> Self {
+        Self { delay: Some(whole_millis(delay)), ..Self::plain(QueueOutcome::Snooze) }
     }
 
     /// Delays a job whose body could not be fetched, without using an attempt, so that other jobs pass it (T-46).
     pub(super) fn postpone() -> Self {
-        Self { outcome: QueueOutcome::Snooze, delay: Some(whole_millis(QUEUE_FETCH_PAUSE)), reason: None }
+        Self::snooze(QUEUE_FETCH_PAUSE)
     }
 
     /// Returns the outcome after a failed fetch. No later fetch can repair a corrupt body, so that is a dead letter.
@@ -303,7 +355,7 @@ impl Verdict {
         if error.code() != Code::AttachmentCorrupt {
             return Self::postpone();
         }
-        Self { outcome: QueueOutcome::Reject, delay: None, reason: Some(error.code().as_str().to_owned()) }
+        Self::reject(error.code().as_str())
     }
 
     pub(super) fn of(self, message_id: u64, token: u64, sent_at: u64) -> QueueSettlement {
@@ -314,6 +366,8 @@ impl Verdict {
             outcome: self.outcome,
             delay: self.delay,
             reason: self.reason,
+            unstarted: unless_zero(self.mark == Some(Mark::Unstarted)),
+            undecodable: unless_zero(self.mark == Some(Mark::Undecodable)),
             ..Default::default()
         }
     }
@@ -337,12 +391,16 @@ pub(crate) struct Reservation {
     pub id: u64,
     pub token: u64,
     sent_at: u64,
+    pub attempt: u32,
+    max_attempts: Option<u32>,
     /// The caller of `receive` has sent an outcome, and it has not failed.
     settled: AtomicBool,
     /// An outcome has failed with its session, so a later session releases the message.
     released: AtomicBool,
     /// What a completion carries. An empty result is none.
     result: Mutex<Option<Vec<u8>>>,
+    /// Why `set_result` last could not take a result.
+    result_error: Mutex<Option<Error>>,
 }
 
 impl Reservation {
@@ -353,10 +411,24 @@ impl Reservation {
             id: delivery.message_id,
             token: delivery.token,
             sent_at: delivery.sent_at,
+            attempt: delivery.attempt,
+            max_attempts: delivery.max_attempts,
             settled: AtomicBool::new(false),
             released: AtomicBool::new(false),
             result: Mutex::default(),
+            result_error: Mutex::default(),
         }
+    }
+
+    /// Whether a failure would make the message a dead letter.
+    pub(super) fn is_last_attempt(&self) -> bool {
+        self.max_attempts.is_some_and(|limit| self.attempt >= limit)
+    }
+
+    /// Whether a handler's failure comes from `set_result`. The reason has the messages of all its causes, so this also
+    /// finds an error whose type a wrapper hides.
+    pub(super) fn failed_of_result(&self, reason: &str) -> bool {
+        lock(&self.result_error).as_ref().is_some_and(|error| reason.contains(&error.to_string()))
     }
 
     pub(super) fn settlement(&self, verdict: Verdict) -> QueueSettlement {

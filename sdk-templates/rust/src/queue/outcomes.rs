@@ -9,7 +9,10 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::message::{RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, reservation_ended};
+use super::message::{
+    MARK_BYTES, RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, drop_unsupported_marks,
+    reservation_ended,
+};
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
 use crate::base::operation::Request;
@@ -38,9 +41,10 @@ impl Outcome {
     }
 
     fn bytes(&self) -> usize {
-        let QueueSettlement { reason, result, .. } = &self.settlement;
+        let QueueSettlement { reason, result, unstarted, undecodable, .. } = &self.settlement;
         let result = result.as_ref().map_or(0, |result| RESULT_BYTES + result.len());
-        SETTLEMENT_BYTES + reason.as_ref().map_or(0, String::len) + result
+        let mark = unstarted.or(*undecodable).map_or(0, |_| MARK_BYTES);
+        SETTLEMENT_BYTES + reason.as_ref().map_or(0, String::len) + result + mark
     }
 }
 
@@ -162,6 +166,7 @@ impl Outcomes {
         for batch in &mut self.batches {
             if matches!(batch.progress, Progress::Due(due) if due <= now) {
                 batch.drop_unsupported_results(log, session);
+                drop_unsupported_marks(&mut batch.request, session);
                 batch.send(session);
             }
         }

@@ -1,5 +1,6 @@
 use std::any::TypeId;
 use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -8,9 +9,11 @@ use serde::de::DeserializeOwned;
 use super::codec::{Codec, Payload};
 use super::handler::decoding;
 use super::json::Json;
+use super::keep::Keep;
 use crate::base::error::Error;
 use crate::client::Client;
-use crate::generated::defaults::RESULT_KEEP;
+use crate::core::engine::Engine;
+use crate::core::session::Session;
 use crate::generated::methods::{
     QueueEntry, QueueGetOptions, QueueJobRecord, QueueJobState, QueueReceipt, QueueSubmission, QueueSubmitOptions,
     QueueWaitOptions, SendManyOptions, SendOptions,
@@ -22,14 +25,16 @@ use crate::queue::message::QueueMessage;
 
 /// A queue whose jobs have the type `T`, and their results the type `R`. With the default, `()`, they have no result.
 ///
-/// With a result type, a job that is sent without `keep_finished` is kept for a day (`result_keep`) after it finishes.
+/// With a result type, a job is kept for a day (`result_keep`) after it finishes, unless the job or the queue's policy
+/// has `keep_finished`.
 pub struct Queue<T, R = ()> {
     client: QueueClient,
     payload: Payload<T>,
     results: Option<Payload<R>>,
+    reject_undecodable: bool,
 }
 
-handle!(Queue<T, R> { client, results });
+handle!(Queue<T, R> { client, results, reject_undecodable });
 
 /// A job's record with its decoded result. It dereferences to the record, for fields such as `state` and `progress`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +74,19 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// Returns a handle with a codec for jobs and one for results.
     pub fn with_codecs(client: &Client, route: impl AsRef<str>, jobs: impl Codec<T>, results: impl Codec<R>) -> Self {
         let results = (TypeId::of::<R>() != TypeId::of::<()>()).then(|| Payload::new(route.as_ref(), results));
-        Self { client: client.queue().clone(), payload: Payload::new(route.as_ref(), jobs), results }
+        Self {
+            client: client.queue().clone(),
+            payload: Payload::new(route.as_ref(), jobs),
+            results,
+            reject_undecodable: false,
+        }
+    }
+
+    /// Makes the handle's consumers turn a job that does not decode into a dead letter at once, instead of leaving it
+    /// to a newer worker. The default is false.
+    #[must_use]
+    pub fn reject_undecodable(self, reject_undecodable: bool) -> Self {
+        Self { reject_undecodable, ..self }
     }
 
     /// Returns a job's body.
@@ -82,21 +99,19 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     }
 
     /// Returns a job as an entry, which can take options of its own, for a commit, an outbox or
-    /// [`QueueClient::send_many`]. With a result type it has the default `keep_finished`.
+    /// [`QueueClient::send_many`]. With a result type it has a day as its `default_keep_finished`, or as its
+    /// `keep_finished` if the broker lacks the capability `job_endings`.
     ///
     /// # Errors
     ///
     /// `payload.invalid`.
     pub fn entry(&self, job: &T) -> Result<QueueEntry, Error> {
-        self.encode(job).map(|body| self.entry_of(body))
+        self.encode(job).map(|body| entry_of(body, self.keep(Engine::latest)))
     }
 
-    fn entry_of(&self, body: Vec<u8>) -> QueueEntry {
-        QueueEntry { keep_finished: self.keep(), ..QueueEntry::new(body) }
-    }
-
-    fn keep(&self) -> Option<Duration> {
-        self.results.as_ref().map(|_| RESULT_KEEP)
+    /// Returns the form of the handle's default that suits a session of its client.
+    fn keep(&self, session: fn(&Engine) -> Option<Arc<Session>>) -> Keep {
+        self.results.as_ref().map_or(Keep::Nothing, |_| Keep::for_results(session(self.client.0.engine()).as_deref()))
     }
 
     /// Sends a job and returns its ID.
@@ -104,9 +119,14 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// # Errors
     ///
     /// `payload.invalid`, in which case nothing is sent, or as [`QueueClient::send`].
-    pub async fn send(&self, job: &T, mut options: SendOptions) -> Result<u64, Error> {
-        options.keep_finished = options.keep_finished.or(self.keep());
-        self.client.send(self.route(), self.encode(job)?, options).await
+    pub async fn send(&self, job: &T, options: SendOptions) -> Result<u64, Error> {
+        let body = self.encode(job)?;
+        let send = |keep: Keep| {
+            let mut options = options.clone();
+            keep.apply(&mut options.keep_finished, &mut options.default_keep_finished);
+            self.client.send(self.route(), body.as_slice(), options)
+        };
+        self.keep(Engine::session).send(send).await
     }
 
     /// As [`send`](Self::send), and also reports whether the job is a duplicate.
@@ -114,10 +134,14 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     /// # Errors
     ///
     /// `payload.invalid`, in which case nothing is sent, or as [`QueueClient::submit`].
-    pub async fn submit(&self, job: &T, mut options: QueueSubmitOptions) -> Result<QueueSubmission, Error> {
-        options.keep_finished = options.keep_finished.or(self.keep());
+    pub async fn submit(&self, job: &T, options: QueueSubmitOptions) -> Result<QueueSubmission, Error> {
         let body = self.payload.encode(operation::QUEUE_SUBMIT, "the job", job)?;
-        self.client.submit(self.route(), body, options).await
+        let submit = |keep: Keep| {
+            let mut options = options.clone();
+            keep.apply(&mut options.keep_finished, &mut options.default_keep_finished);
+            self.client.submit(self.route(), body.as_slice(), options)
+        };
+        self.keep(Engine::session).send(submit).await
     }
 
     /// Sends jobs, all or none. To give each its own options, see [`entry`](Self::entry).
@@ -126,20 +150,25 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     ///
     /// `payload.invalid` with the job's index, in which case nothing is sent, or as [`QueueClient::send_many`].
     pub async fn send_many(&self, jobs: &[T], options: SendManyOptions) -> Result<QueueReceipt, Error> {
-        let mut entries = Vec::with_capacity(jobs.len());
+        let mut bodies = Vec::with_capacity(jobs.len());
         for (index, job) in jobs.iter().enumerate() {
-            let body = self.payload.encode(operation::QUEUE_SEND_MANY, format_args!("job {index}"), job)?;
-            entries.push(self.entry_of(body));
+            bodies.push(self.payload.encode(operation::QUEUE_SEND_MANY, format_args!("job {index}"), job)?);
         }
-        self.client.send_many(self.route(), entries, options).await
+        let send = |keep| {
+            let entries: Vec<_> = bodies.iter().map(|body| entry_of(body.clone(), keep)).collect();
+            self.client.send_many(self.route(), entries, options.clone())
+        };
+        self.keep(Engine::session).send(send).await
     }
 
     /// Starts a consumer whose handler gets each job with its message, and returns the job's result. Otherwise it is a
     /// [`QueueHandler`](crate::QueueHandler). For captured state or another error type, see
     /// [`handler`](super::handler()).
     ///
-    /// A job that does not decode becomes a dead letter without reaching the handler, and is logged. So does one whose
-    /// result does not encode or is too large, because a retry would repeat its effects.
+    /// A job that does not decode never reaches the handler. It is logged and retried with a reason that names the
+    /// field, so that a newer worker can take it. Without a limit of attempts it becomes a dead letter after an hour of
+    /// that (`queue_undecodable_ms`). A job whose result does not encode or is too large becomes a dead letter at once,
+    /// because a retry would repeat its effects.
     ///
     /// If the handler settles the message itself, its return value is not stored. To store a result with a
     /// [`commit`](QueueMessage::commit), first encode it and call [`set_result`](QueueMessage::set_result).
@@ -155,7 +184,8 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     where
         F: Future<Output = Result<R, Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        self.client.consume(self.route(), decoding(self.payload.clone(), self.results.clone(), handler), options).await
+        let handler = decoding(self.payload.clone(), self.results.clone(), self.reject_undecodable, handler);
+        self.client.consume(self.route(), handler, options).await
     }
 
     /// Returns the state, progress and result of a job.
@@ -185,4 +215,10 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
         };
         Ok(Job { result: results.map(decode).transpose()?, raw })
     }
+}
+
+fn entry_of(body: Vec<u8>, keep: Keep) -> QueueEntry {
+    let mut entry = QueueEntry::new(body);
+    keep.apply(&mut entry.keep_finished, &mut entry.default_keep_finished);
+    entry
 }

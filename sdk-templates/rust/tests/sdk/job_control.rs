@@ -10,10 +10,10 @@ use fitzwire::{
     QueueSubmitOptions, QueueWaitOptions, ReceiveOptions, SendManyOptions, SendOptions,
 };
 use futures_util::FutureExt;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Barrier, Notify, mpsc};
+use tokio::sync::{Barrier, mpsc};
 
 use crate::support::jobs::{HOUR, JOBS, broker, eventually};
+use crate::support::older::{JOB_ENDINGS, cuttable};
 
 async fn record(client: &Client, id: u64) -> QueueJobRecord {
     client.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap()
@@ -130,9 +130,8 @@ async fn a_result_travels_with_a_completion_or_commit_and_no_other_outcome() {
             client.queue().send(JOBS, "", SendOptions::default().max_attempts(3).keep_finished(HOUR)).await.unwrap();
         let message = receive(&client).await;
         assert_eq!(message.max_attempts, Some(3));
-        message.progress("half").await.unwrap();
-        assert_eq!(message.progress("x".repeat(257)).await.unwrap_err().code(), Code::ConfigInvalid);
-        assert_eq!(record(&client, id).await.progress, "half");
+        message.progress("€".repeat(96)).await.unwrap();
+        assert_eq!(record(&client, id).await.progress, "€".repeat(85));
         message.set_result("done").unwrap();
         match outcome {
             "complete" => message.complete().await.unwrap(),
@@ -146,7 +145,7 @@ async fn a_result_travels_with_a_completion_or_commit_and_no_other_outcome() {
     }
 }
 
-/// The reservation lasts far longer than the test, so only the handler's outcome can unblock the group.
+/// No time passes, so only the recall can drop the handler, and only its outcome can unblock the group.
 #[tokio::test]
 async fn the_handler_of_a_cancelled_job_is_dropped_and_its_group_continues() {
     let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
@@ -163,10 +162,8 @@ async fn the_handler_of_a_cancelled_job_is_dropped_and_its_group_continues() {
     let mut next = async || tokio::time::timeout(HOUR / 60, began.recv()).await.unwrap().unwrap();
     let first: QueueMessage = next().await;
     client.queue().cancel(JOBS, first.id, QueueCancelOptions::default().force(true)).await.unwrap();
-    assert_eq!(first.progress("").await.unwrap_err().code(), Code::QueueMessageNotFound);
-    assert_eq!(record(&client, first.id + 1).await.state, QueueJobState::Blocked);
-    clock.advance(Duration::from_secs(60)); // beyond the next renewal
     let second = next().await;
+    assert_eq!(first.progress("").await.unwrap_err().code(), Code::HandleStale);
     assert_eq!((&second.body[..], second.max_attempts), (&b"b"[..], None));
 
     // A task that outlives its handler can still complete the job with a result.
@@ -197,29 +194,12 @@ async fn a_wait_outlasts_the_request_timeout_and_delays_no_drain() {
     assert_eq!(abandoned.await.unwrap_err().code(), Code::ConnClosed);
 }
 
-/// Starts a proxy that forwards one connection at a time, and returns its URL and a way to cut that connection.
-async fn proxy(url: &str) -> (String, Arc<Notify>) {
-    let (listener, cut) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Notify::new()));
-    let (own, cutting) = (format!("fitz://{}", listener.local_addr().unwrap()), Arc::clone(&cut));
-    let target = url.strip_prefix("fitz://").unwrap().to_owned();
-    tokio::spawn(async move {
-        loop {
-            let (mut client, _) = listener.accept().await.unwrap();
-            let mut broker = TcpStream::connect(&target).await.unwrap();
-            tokio::select! {
-                _ = tokio::io::copy_bidirectional(&mut client, &mut broker) => {}
-                () = cutting.notified() => {}
-            }
-        }
-    });
-    (own, cut)
-}
-
-/// The broker runs on real time, so it answers only because the resent request has no time left.
+/// The broker runs on real time, so it answers only because the resent request has no time left. It lacks
+/// `job_endings`, so the resend must leave out `known_for`.
 #[tokio::test]
 async fn a_wait_is_resent_for_the_rest_of_its_time_after_a_lost_session() {
     let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
-    let (url, cut) = proxy(broker.url()).await;
+    let (url, cut) = cuttable(JOB_ENDINGS, broker.url()).await;
     let patient = ConnectOptions::new().clock(&clock).request_timeout(2 * HOUR).connect_timeout(HOUR);
     let client = patient.connect(url).await.unwrap();
     let id = client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();

@@ -262,10 +262,19 @@ async fn a_closing_client_releases_the_message_of_a_handler_that_blocks() {
 async fn a_job_whose_overdue_runs_hold_half_of_the_slots_is_not_started_again() {
     let broker = broker(&[NO_HEARTBEAT]);
     let blocked =
-        Blocked::start(broker.url(), JOBS, 2, ConsumeOptions::default().timeout(TIMEOUT).concurrency(2)).await;
+        Blocked::start(broker.url(), JOBS, 3, ConsumeOptions::default().timeout(TIMEOUT).concurrency(2)).await;
+    let instant = Duration::from_millis(1);
+    let backoff = fitzwire::QueueConfigureOptions::default().first_backoff(instant).longest_backoff(instant);
+    blocked.watcher.queue().configure(JOBS, backoff).await.unwrap();
     blocked.make_overdue().await;
-    let dead = eventually(async || Some(blocked.unreserved().await).filter(|one| one.state == QueueMessageState::Dead));
-    assert_eq!(dead.await.last_error, "earlier runs of this job have not returned");
+    // The second attempt fails without a start. The last one is postponed for longer than any backoff.
+    let postponed = eventually(async || {
+        let message = blocked.unreserved().await;
+        assert_ne!(message.state, QueueMessageState::Dead);
+        let is_postponed = message.ready_at? > std::time::SystemTime::now() + 100 * instant;
+        (message.attempts == 2 && is_postponed).then_some(message)
+    });
+    assert_eq!(postponed.await.last_error, "earlier runs of this job have not returned");
 }
 
 ///

@@ -11,6 +11,7 @@ mod handlers;
 mod headers;
 mod hostile;
 mod job_control;
+mod job_endings;
 mod jobs;
 mod kv_control;
 mod leases;

@@ -11,10 +11,9 @@ use fitzwire::{
     SendOptions, ServeOptions, SetOptions, StreamConsumeOptions, StreamEntry, SubscribeOptions, WriteOptions,
 };
 use serde::{Deserialize, Serialize};
-use tokio::io::AsyncReadExt;
-use tokio::net::{TcpListener, TcpStream};
 
 use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child, peek, with_client};
+use crate::support::older::{JOB_CONTROL, without};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
@@ -103,7 +102,7 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
             }
         }
     };
-    let consumer = orders.consume(bill, ConsumeOptions::default()).await.unwrap();
+    let consumer = orders.clone().reject_undecodable(true).consume(bill, ConsumeOptions::default()).await.unwrap();
     for (body, reason) in [
         (BAD, "payload.invalid: the job: field quantity: invalid type: string, expected u32"),
         (r#"{"quantity":0}"#, "payload.invalid: the result: field total: JSON has no NaN"),
@@ -118,31 +117,12 @@ async fn a_bad_job_or_result_is_a_dead_letter_and_is_logged() {
     assert_eq!(calls.load(Ordering::Relaxed), 3);
 }
 
-/// Returns the URL of a proxy for one connection, which hides the capability `job_control` of a broker.
-async fn without_job_control(url: &str) -> String {
-    const CAPABILITIES: usize = 9; // after the frame's length, the record's type and length, and the version
-    const JOB_CONTROL: u8 = 1 << 4; // in their first byte
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let own = format!("fitz://{}", listener.local_addr().unwrap());
-    let (mut replies, mut requests) =
-        TcpStream::connect(url.strip_prefix("fitz://").unwrap()).await.unwrap().into_split();
-    tokio::spawn(async move {
-        let (mut from_client, mut to_client) = listener.accept().await.unwrap().0.into_split();
-        tokio::spawn(async move { tokio::io::copy(&mut from_client, &mut requests).await });
-        let mut hello = [0; CAPABILITIES + 1];
-        replies.read_exact(&mut hello).await?;
-        hello[CAPABILITIES] &= !JOB_CONTROL;
-        tokio::io::copy(&mut hello.as_slice().chain(replies), &mut to_client).await
-    });
-    own
-}
-
 /// PL-05. A dead letter would invite a retry, which repeats the job's effects.
 #[tokio::test]
 async fn a_job_is_completed_if_the_broker_keeps_no_results() {
     let broker = broker(&[]);
     let sender = fitzwire::connect(broker.url()).await.unwrap();
-    let worker = fitzwire::connect(without_job_control(broker.url()).await).await.unwrap();
+    let worker = fitzwire::connect(without(JOB_CONTROL, broker.url()).await).await.unwrap();
     let orders = typed::Queue::<Order, Receipt>::new(&sender, JOBS);
     let id = orders.send(&order(1), SendOptions::default()).await.unwrap();
     let older = typed::Queue::<Order, Receipt>::new(&worker, JOBS);
@@ -198,6 +178,7 @@ async fn readers_and_consumers_of_a_stream_pass_a_bad_record() {
 
         let (handled, mut orders) = tokio::sync::mpsc::unbounded_channel();
         let handler = move |order, _| std::future::ready(handled.send(order).map_err(Into::into));
+        let all = all.reject_undecodable(true);
         let _consumer = all.consume(JOBS, handler, StreamConsumeOptions::default().prefetch(4)).await.unwrap();
         let dead =
             eventually(async || peek(client, JOBS).await.into_iter().find(|message| !message.last_error.is_empty()));

@@ -5,5 +5,6 @@ pub mod chance;
 pub mod child;
 pub mod fitzd;
 pub mod jobs;
+pub mod older;
 pub mod read;
 pub mod vectors;
