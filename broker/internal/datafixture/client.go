@@ -84,7 +84,8 @@ func (s site) dialWith(family uint32, capabilities wire.Capabilities) *client {
 	}))
 	records := rawclient.Record(wire.TypeConnect, []byte(token))
 	if capabilities != 0 {
-		hello := wire.ClientHello{Capabilities: capabilities, SDKName: "fixture", SDKVersion: "1"}
+		hello := wire.ClientHello{SDKName: "fixture", SDKVersion: "1"}
+		hello.SetCapabilities(capabilities)
 		records = append(records, rawclient.Record(wire.TypeClientHello, must(hello.AppendValue(nil)))...)
 	}
 	c.exchange(records)
