@@ -1077,7 +1077,11 @@ var Capability = {
    * Jobs that do not decode or were never started, a default for keep_finished, freeing held slots, and a push that
    * cancels a running job.
    */
-  jobEndings: 8589934592n
+  jobEndings: 8589934592n,
+  /** WATCH_CONSUMER, and the passed streams in CONSUMER_INFO. */
+  consumerWatch: 17179869184n,
+  /** A holder changes the value of its held key, a warning about a permanent key, and changes that exceed one reply. */
+  kvUpdates: 34359738368n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1325,6 +1329,9 @@ function isTransient(error) {
 function isUnsent(error) {
   return codeOf(error) === "handle.stale";
 }
+function isLost(error) {
+  return codeOf(error) === "conn.lost" || codeOf(error) === "conn.goaway";
+}
 function codeOf(error) {
   return error instanceof FitzError ? error.code : void 0;
 }
@@ -1501,7 +1508,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.4.0";
-var specFingerprint = 0xb65f5efb357a34a7n;
+var specFingerprint = 0x9ba8bd138bd38b4fn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1808,7 +1815,9 @@ classify("control", [
 ]);
 classify("push", [
   111,
+  121,
   209,
+  224,
   244,
   302,
   409,
@@ -1896,6 +1905,7 @@ classify("request", [
   618,
   619,
   620,
+  621,
   700,
   701,
   702,
@@ -2827,6 +2837,11 @@ function waitOf({ limits: limits2 }) {
 
 // ../../generated/typescript/src/core/engine.ts
 var failoverSessionMs = 1e3;
+function restOf(session, op, request, ms) {
+  const after = (knownMs) => op.afterWaiting?.(request, ms, knownMs) ?? request;
+  const rest = after(Math.floor(ms));
+  return session.offers(needsOf(op, rest)) ? rest : after(0);
+}
 var Engine = class {
   platform;
   options;
@@ -3187,20 +3202,24 @@ var Engine = class {
   }
   /**
    * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
-   * reason that passes (errors.md section 2).
+   * reason that passes (errors.md section 2). If it is a long poll, it outlasts any outage until its wait is over (Q-72).
    */
   async exchange(op, request, signal, more) {
-    let firstAt;
-    for (let attempt = 1; ; ) {
+    const waitMs = (op.afterWaiting && op.waitMs?.(request)) ?? 0;
+    const began = waitMs > 0 ? this.clock.now() : 0;
+    const leftMs = () => waitMs > 0 ? Math.max(began + waitMs - this.clock.now(), 0) : 0;
+    for (let attempt = 1, delayed = this.usable === void 0; ; delayed = true) {
       try {
-        const session = await this.ready(signal, () => encode(op, request).length);
-        if (op.afterWaiting === void 0) return await session.exchange(op, request, signal, more);
-        const now = this.clock.now();
-        firstAt ??= now;
-        return await session.exchange(op, op.afterWaiting(request, now - firstAt), signal, more);
+        const session = await this.ready(signal, () => encode(op, request).length, leftMs());
+        const rest = delayed && waitMs > 0 ? restOf(session, op, request, this.clock.now() - began) : request;
+        return await session.exchange(op, rest, signal, more);
       } catch (error) {
         signal?.throwIfAborted();
         if (isUnsent(error)) continue;
+        if (isLost(error) && leftMs() > 0) {
+          attempt = 1;
+          continue;
+        }
         const again = error instanceof FitzError && (error.retry === "backoff" || error.retry === "reconnect");
         if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
       }
@@ -3318,8 +3337,10 @@ function checked(operation, route, read2) {
     throw named(operation, route, error);
   }
 }
+var backgroundSignals = /* @__PURE__ */ new WeakSet();
 function ask(engine, op, route, make, signal) {
-  return engine.operation(op, route, () => engine.exchange(op, make(), signal));
+  const background = signal !== void 0 && backgroundSignals.has(signal);
+  return engine.operation(op, route, () => engine.exchange(op, make(), signal), background);
 }
 function encodeWord(name, word, numbers2) {
   if (Object.hasOwn(numbers2, word)) return numbers2[word];
@@ -8564,9 +8585,16 @@ function editPolicy(subject, policy, save) {
 }
 
 // src/views/delivery.ts
+function heldSlot({ id, cancelled: cancelled2, expires_in_seconds }, all) {
+  const why = cancelled2 ? `Job ${id} is cancelled` : `The worker of job ${id} has lost its session`;
+  const others = all > 1 ? ` In all, ${count(all)} slots are held.` : "";
+  const text = `${why}, and the job holds its slot for up to ${duration(expires_in_seconds)}.${others}`;
+  return { tone: "wait", label: "held slot", text };
+}
 function holds(queue2) {
   const { gate, ready, consumers: consumers2, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
   const found = [];
+  if (queue2.held_slot) found.push(heldSlot(queue2.held_slot, queue2.held_slots ?? 1));
   if (gate === "paused") {
     found.push({ tone: "wait", label: "paused", text: "Nothing is delivered until the queue is resumed." });
   } else if (ready > 0 && gate === "concurrency") {
@@ -8585,6 +8613,7 @@ function holds(queue2) {
     const text = `Waiting for an earlier job with the same group or unique key.${longest}`;
     found.push({ tone: "busy", label: `${count(blocked)} blocked`, text });
   }
+  if (queue2.stall_message) found.push({ tone: "bad", label: "stalled", text: queue2.stall_message });
   return found;
 }
 
@@ -8636,8 +8665,8 @@ function flow(queue2, before, seconds) {
     outRate: before && rate(queue2.removed - before.removed, seconds, before.outRate)
   };
 }
-function oldest({ ready, oldest_seconds }) {
-  return ready > 0 ? duration(oldest_seconds) : "\u2013";
+function oldest({ ready, blocked = 0, oldest_seconds }) {
+  return ready + blocked > 0 ? duration(oldest_seconds) : "\u2013";
 }
 var column = (name, title, width, of) => ({
   ...numberColumn(name, title, of, count),
@@ -8759,6 +8788,15 @@ var purge = {
   effect: "Every job is removed for good: ready, delayed, blocked, reserved and dead ones, and the records of finished ones.",
   destroys: true
 };
+var overlap = "A handler that still runs can overlap with the next job.";
+var freeSlot = {
+  path: queueCancelPath,
+  verb: "Free",
+  done: "Cancelled",
+  effect: `The job is removed for good, and its group, unique key and concurrency slot are free at once. ${overlap}`,
+  destroys: true
+};
+var purgeAndFree = { ...purge, effect: `${purge.effect} Every slot is free at once. ${overlap}` };
 var pause2 = {
   path: queueConfigurePath,
   verb: "Pause",
@@ -8767,9 +8805,10 @@ var pause2 = {
   destroys: false
 };
 var resume = { ...pause2, verb: "Resume", done: "Resumed", effect: "Its ready jobs are delivered again." };
-function report({ path, done }, { count: changed2, skipped = 0 }) {
+function report({ path, done }, { count: changed2, skipped = 0, freed = 0 }) {
   if (path === queueConfigurePath) return `${done} the queue.`;
   const made = `${done} ${counted(changed2, "job")}.`;
+  if (freed > 0) return `${changed2 > 0 ? `${made} ` : ""}Freed ${counted(freed, "slot")}.`;
   if (skipped > 0) return `${made} Skipped ${count(skipped)} whose unique key an unfinished job has.`;
   return changed2 > 0 ? made : "Nothing was changed: no job qualified.";
 }
@@ -8792,6 +8831,11 @@ var JobsView = class extends ContentView {
     all("retry", retry, "all dead letters", { ids: "all" });
     all("drop", drop, "all dead letters", { ids: "all" });
     all("purge", purge, "the queue", {});
+    all("purge-free", purgeAndFree, "the queue and free its slots", { free_slots: "true" });
+    find2("[name=free]", this.panel).addEventListener("click", () => {
+      const id = this.#queue?.held_slot?.id;
+      if (id) void this.#change(freeSlot, `the slot of job ${id}`, { ids: id, free_slots: "true" });
+    });
     find2("[name=pause]", this.panel).addEventListener("click", () => {
       const paused = this.#queue?.policy?.paused === true;
       void this.#change(paused ? resume : pause2, "the queue", { paused: String(!paused) });
@@ -8828,6 +8872,7 @@ var JobsView = class extends ContentView {
     for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
     find2("[value=dead] b", this.panel).classList.toggle("alarming", dead > 0);
     for (const name of ["retry", "drop"]) find2(`[name=${name}]`, this.panel).hidden = state !== "dead" || dead === 0;
+    for (const name of ["free", "purge-free"]) find2(`[name=${name}]`, this.panel).hidden = !queue2?.held_slot;
     setText(find2("[name=pause]", this.panel), queue2?.policy?.paused ? "Resume" : "Pause");
     const settings2 = { route: this.get("route"), family: this.get("family") };
     find2(".other-jobs", this.panel).href = link("finished", settings2);
@@ -8835,7 +8880,7 @@ var JobsView = class extends ContentView {
     this.figure("In per second", count(inRate));
     this.figure("Out per second", count(outRate));
     this.figure("Consumers", count(consumers2), consumers2 === 0 && ready > 0 && queue2?.gate !== "paused");
-    this.figure("Oldest ready job", queue2 ? oldest(queue2) : "\u2013");
+    this.figure("Oldest waiting job", queue2 ? oldest(queue2) : "\u2013");
   }
   describe(job) {
     const facts = [
@@ -8875,7 +8920,7 @@ var JobsView = class extends ContentView {
     if (job.state === "completed" || job.state === "cancelled") return `${it} ${outcome(job)}.`;
     if (job.state !== "unknown") return `${it} is now ${job.state}.`;
     if (change?.destroys) return `It was ${change.done.toLowerCase()}.`;
-    if (last.state === "dead" && change !== retry || made?.change === purge)
+    if (last.state === "dead" && change !== retry || made?.change.path === purge.path)
       return "It is no longer in the queue, and has left no record.";
     return `${it} has succeeded, unless someone cancelled or purged it: it has left the queue without a record.`;
   }
@@ -9470,6 +9515,7 @@ var verdicts = { ok: "Healthy", warning: "Needs attention", critical: "Critical"
 var remedies = {
   dead_letters: ["Show the queues", link("queues", { sort: "-dead" })],
   failing_jobs: ["Show the failing queues", link("queues", { sort: "-failing" })],
+  stalled_jobs: ["Show the queues", link("queues", { sort: "-oldest" })],
   unread_records: ["Show the consumers", link("consumers", { sort: "-retention" })],
   stopped_consumers: ["Show the stopped consumers", link("consumers", { sort: "-state" })],
   slow_clients: ["Show the clients", link("clients")]
