@@ -3920,9 +3920,9 @@
   edits:
   - file: broker/queue/internal/backlog/order.go
     find: |-
-      old != nil && d.DelayMs == 0 {
+      old != nil && (d.DelayMs == 0 || a.StoresShift) {
     put: |-
-      old != nil && d.DelayMs == 0 && !fault("queue.replacement-goes-last") {
+      old != nil && (d.DelayMs == 0 || a.StoresShift) && !fault("queue.replacement-goes-last") {
 
 - id: queue.group-ordered-by-id
   side: broker
@@ -3956,9 +3956,9 @@
   edits:
   - file: broker/queue/internal/backlog/chains.go
     find: |-
-      to == Delayed && d.Position == 0: // it is not due yet
+      to == Delayed && !j.requeued(d): // it is not due yet
     put: |-
-      to == Delayed && (d.Position == 0 || fault("queue.retry-leaves-its-line")):
+      to == Delayed && (!j.requeued(d) || fault("queue.retry-leaves-its-line")):
 
 - id: queue.cancel-leaves-no-stub
   side: broker

@@ -57,7 +57,7 @@ func verifyChains(q *backlog.Queue) error {
 		} else if x.Unique != "" && (state.Waits() || state == backlog.Reserved) {
 			return fmt.Errorf("job %d has not taken its unique key", j.ID)
 		}
-		if state == backlog.Dead || state == backlog.Delayed && j.Position == 0 || state == backlog.Storing && j.DelayMs > 0 ||
+		if state == backlog.Dead || state == backlog.Delayed && j.Position < j.ID || state == backlog.Storing && j.DelayMs > 0 ||
 			(state == backlog.Settling || state == backlog.Completing) && !inChain(j) {
 			continue
 		}

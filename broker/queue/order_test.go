@@ -77,9 +77,17 @@ func TestReplacementKeepsThePosition(t *testing.T) {
 		"a commit":         {"x new y", func(s session) { s.commit(sendPart(replacing("new", "k"))) }},
 		"in a group":       {"x new y", func(s session) { s.send(inGroup("g", replacing("new", "k"))) }},
 		"another priority": {"new z x y", func(s session) { s.send(ranked("z", 1), withPriority(1, replacing("new", "k"))) }},
-		"with a delay": {"x y new", func(s session) {
+		"with a delay": {"x new y", func(s session) {
 			s.send(delayedBy(1000, replacing("new", "k")))
 			s.w.Advance(time.Second)
+		}},
+		"twice with a delay": {"x new y", func(s session) {
+			s.send(delayedBy(1000, replacing("2", "k")))
+			s.send(delayedBy(1000, replacing("new", "k")))
+			s.w.Advance(time.Second)
+		}},
+		"with a delay and then without": {"x new y", func(s session) {
+			s.send(delayedBy(1000, replacing("2", "k")), replacing("new", "k"))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,6 +113,37 @@ func TestReplacementInheritsATurnAndAnAge(t *testing.T) {
 	equal(t, w.queues(jobs)[0].OldestSeconds, 60)
 }
 
+// The inherited position shortens no delay, and the delayed job does not hold up its group.
+func TestDelayedReplacementWaitsWithItsPosition(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		w := newWorld(t, nil)
+		s := w.session()
+		s.send(inGroup("a", unique("old", "k")), plain("x")[0])
+		s.send(delayedBy(hourMs, inGroup("a", replacing("new", "k"))), grouped("a2")[0])
+		if restarts {
+			w.Settle()
+			w.PowerCut(0)
+			s = w.session()
+		}
+		equal(t, w.Queue().Verify(), nil)
+		s.runsInOrder("x a2")
+		s.send(plain("y")...)
+		w.Advance(time.Hour)
+		w.session().runsInOrder("new y")
+	}
+}
+
+// A leader of release 0.3.0 would take a delayed job with a position for a retry that is due.
+func TestFormat9StoresNoPositionOfADelayedReplacement(t *testing.T) {
+	w := inMemory(t, nil)
+	w.Queue().Format = func() uint64 { return 9 }
+	s := w.session()
+	s.send(unique("old", "k"), plain("x")[0])
+	s.send(delayedBy(1000, replacing("new", "k")))
+	w.Advance(time.Second)
+	s.runsInOrder("x new")
+}
+
 func TestReplacementStaysBehindItsGroup(t *testing.T) {
 	inEveryLifetime(t, "a2 x new", func(_ world, s session) {
 		s.send(inGroup("a", unique("old", "k")), grouped("a2")[0], plain("x")[0])
@@ -115,14 +154,18 @@ func TestReplacementStaysBehindItsGroup(t *testing.T) {
 // Under a steady backlog, keys that are replaced faster than the queue moves still run.
 func TestBusyKeysDoNotStarve(t *testing.T) {
 	const backlog, rounds = 20, 10
-	for _, group := range []string{"", "g"} {
+	for _, c := range []struct {
+		group   string
+		delayMs uint64
+	}{{"", 0}, {"g", 0}, {"", 10}, {"g", 10}} {
 		w := inMemory(t, nil)
 		s, runs := w.session(), 0
 		s.send(make([]entry, backlog)...)
 		for step := range rounds * backlog {
 			e := replacing("busy", fmt.Sprint(step%2))
-			e.Group, e.HasGroup = group, group != ""
-			s.send(e)
+			e.Group, e.HasGroup = c.group, c.group != ""
+			s.send(delayedBy(c.delayMs, e))
+			w.Advance(20 * time.Millisecond)
 			var reply wire.QueueTakeReply
 			equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), &reply), 0)
 			s.settle(outcome(reply.Deliveries[0], complete, ""))
@@ -133,7 +176,7 @@ func TestBusyKeysDoNotStarve(t *testing.T) {
 			}
 		}
 		if runs < rounds-1 {
-			t.Errorf("in the group %q, the keys ran %d times in %d rounds", group, runs, rounds)
+			t.Errorf("%+v: the keys ran %d times in %d rounds", c, runs, rounds)
 		}
 	}
 }

@@ -270,7 +270,7 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 		return owners[len(owners)-1], nil
 	}
 	for _, j := range slices.Clone(owners) {
-		if j.InLane() {
+		if j.HasPosition() {
 			replaced = j
 		}
 		if j.State() != backlog.Reserved {

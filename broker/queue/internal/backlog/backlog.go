@@ -176,7 +176,7 @@ func (b *Backlog) Load(row rows.Job, now clock.Instant, wall time.Time) *Job {
 	case to == Dead:
 	case d.Expired(now):
 		to = Delayed // out of reach until its timer makes it a dead letter: a start writes nothing
-	case to == Delayed && d.Position == 0:
+	case to == Delayed && !j.requeued(&d):
 		j.At = until(time.UnixMilli(j.JoinMs()), domain.Ms(d.DelayMs))
 		if j.At <= now {
 			to = Ready

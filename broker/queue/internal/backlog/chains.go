@@ -81,7 +81,7 @@ func (c *chain) place(j *Job, to State, d *rows.Details) (headLeft bool) {
 	case to == Dead, to == Gone:
 		next := c.others.At(0)
 		return waited && (next == nil || aheadInChain(j, next))
-	case to == Storing && d.DelayMs > 0, to == Delayed && d.Position == 0: // it is not due yet
+	case to == Storing && d.DelayMs > 0, to == Delayed && !j.requeued(d): // it is not due yet
 	case (to == Settling || to == Completing) && !ran && !waited: // it ends without ever holding up another
 	default:
 		c.others.add(j)
@@ -124,7 +124,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	unique.place(j, to, d)
 	switch {
 	case group == nil:
-	case to == Delayed && d.Position == 0 && !d.Expired(b.Env.Clock.Now()):
+	case to == Delayed && !j.requeued(d) && !d.Expired(b.Env.Clock.Now()):
 		t.upcoming.Set(j)
 	case j.state == Delayed:
 		t.upcoming.Delete(j)

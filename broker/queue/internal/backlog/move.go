@@ -206,7 +206,7 @@ func (b *Backlog) admitOverdue(j *Job) {
 // makeDue is EndDelay without regard to other jobs. A requeued job goes last.
 func (b *Backlog) makeDue(j *Job) {
 	d := j.Details
-	if d.Position != 0 {
+	if j.requeued(d) {
 		d = b.last(d)
 	}
 	b.makeReady(j, d)

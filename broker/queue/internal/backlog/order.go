@@ -21,13 +21,13 @@ func (j *Job) JoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
 
 // Arrival is what Arrange must know of a send.
 type Arrival struct {
-	Replaced    *Job // that the new job has cancelled while it was due, or nil
+	Replaced    *Job // that the new job has cancelled while it had a position, or nil
 	RunAt       bool // its delay was given as a time
-	StoresShift bool // the data format has rows.Extras.ShiftMs
+	StoresShift bool // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
 }
 
-// Arrange gives a new job with a group or a unique key its place, before Add. A replacement without a
-// delay inherits the position of the job that it cancels, and the time for which that has waited.
+// Arrange gives a new job with a group or a unique key its place, before Add. A replacement inherits
+// the position of the job that it cancels, and without a delay the time for which that has waited.
 func (q *Queue) Arrange(j *Job, a Arrival) {
 	d, x := j.Details, *j.Extras() // the details are its own, because they have extras
 	join := j.DueMs
@@ -37,16 +37,28 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 	}
 	x.ShiftMs = max(join, q.predecessorMs(x.Unique)) - j.DueMs
 	x.StoresShift = a.StoresShift && x.ShiftMs > 0
-	if old := a.Replaced; old != nil && d.DelayMs == 0 {
-		d.Position, d.ReadyMs, x.Turn = cmp.Or(old.Position, old.ID), old.LastDueMs(), old.Extras().Turn
+	if old := a.Replaced; old != nil && (d.DelayMs == 0 || a.StoresShift) {
+		d.Position, x.Turn = min(cmp.Or(old.Position, old.ID), j.ID-1), old.Extras().Turn
+		if d.DelayMs == 0 {
+			d.ReadyMs = min(old.LastDueMs(), j.DueMs)
+		}
 	}
 	d.SetExtras(x)
 }
 
-// InLane reports whether the job has a position among the ready jobs, or gets one without a delay.
-func (j *Job) InLane() bool {
-	return j.state == Ready || j.state == Blocked || j.state == Storing && j.DelayMs == 0
+// HasPosition reports whether the job has a position for its replacement: it is due, or has inherited
+// one and is still delayed.
+func (j *Job) HasPosition() bool {
+	if j.state == Delayed || j.state == Storing && j.DelayMs > 0 {
+		return j.Position != 0 && !j.requeued(j.Details)
+	}
+	return j.state == Ready || j.state == Blocked || j.state == Storing
 }
+
+// requeued reports whether a delayed job with these details waits for a redelivery, instead of the end
+// of the delay that it was sent with. Requeueing puts it behind its own id, and an inherited position
+// precedes that id.
+func (j *Job) requeued(d *rows.Details) bool { return d.Position >= j.ID }
 
 // groupTimeMs returns a time that the group of a new job has reached: that of its last due job, or the
 // sending of its last delayed one.
@@ -173,7 +185,7 @@ func (b *Backlog) overdueBefore(j *Job) *Job {
 // postpone sets a job's timer again if the wall clock was set back, so that the timer has fired before
 // both its time and an earlier job of its group. It reports whether it has done so.
 func (b *Backlog) postpone(j *Job) bool {
-	if j.Relative || j.Position != 0 {
+	if j.Relative || j.requeued(j.Details) {
 		return false
 	}
 	earlier := delayedBefore(j)
