@@ -87,16 +87,19 @@ type Keys struct {
 	byName          map[fullName]*Key
 	duplicates      map[*Key][]wire.QueueDuplicate // of the few receipts that have any
 	bytes           int64
-	bytesByPath     map[string]int64
+	byPath          map[string]usage
 	long, longBytes int64
 	loadedPath      string // which consecutive rows of a queue share
 }
+
+// usage is what the keys of one queue take.
+type usage struct{ bytes, ordinary, long int64 }
 
 // New returns a family without keys.
 func New(family uint32, limits *bounds.Limits, wheel *timer.Wheel) *Keys {
 	return &Keys{
 		Limits: limits, family: family, wheel: wheel,
-		byName: map[fullName]*Key{}, duplicates: map[*Key][]wire.QueueDuplicate{}, bytesByPath: map[string]int64{},
+		byName: map[fullName]*Key{}, duplicates: map[*Key][]wire.QueueDuplicate{}, byPath: map[string]usage{},
 	}
 }
 
@@ -107,7 +110,7 @@ func (x *Keys) Counts() (ordinary, long int64) { return int64(len(x.byName)) - x
 func (x *Keys) Bytes() int64 { return x.bytes }
 
 // BytesOf returns the part of Bytes that belongs to one queue.
-func (x *Keys) BytesOf(path string) int64 { return x.bytesByPath[path] }
+func (x *Keys) BytesOf(path string) int64 { return x.byPath[path].bytes }
 
 // Verdict is the result of Check. A request that is neither rejected nor resent is new.
 type Verdict struct {
@@ -158,6 +161,8 @@ func (x *Keys) Check(path string, use Use, now clock.Instant) (v Verdict) {
 // a new one.
 func (x *Keys) full(name fullName, k *Key, long bool) string {
 	const advice = "; send without a key lifetime, wait for keys to expire, or raise the limit"
+	const kept = " for this queue, and the rest is kept for the family's other queues"
+	own := x.byPath[name.path]
 	switch ordinary, _ := x.Counts(); {
 	case k != nil && long == (k.lifetimeSecs > 0): // it has its room
 	case !long && ordinary >= x.Limits.QueueKeysMax:
@@ -166,9 +171,20 @@ func (x *Keys) full(name fullName, k *Key, long bool) string {
 		return "queue_long_keys_max is reached" + advice
 	case long && x.longBytes+name.charge() > x.Limits.QueueIndexBytesMax/2:
 		return "queue_index_bytes_max is reached for keys with a lifetime, which may use half of it" + advice
+	case !long && exceedsShare(own.ordinary, x.Limits.QueueKeysMax-ordinary):
+		return "queue_keys_max is reached" + kept
+	case long && exceedsShare(own.long, x.Limits.QueueLongKeysMax-x.long):
+		return "queue_long_keys_max is reached" + kept + advice
 	}
 	return ""
 }
+
+// share is how many times its family's free keys a queue may have. So a single queue gets 15/16 of a
+// limit, and a busy producer does not stop those of other queues.
+const share = 15
+
+// exceedsShare reports whether a queue with so many keys must not take one of the free ones.
+func exceedsShare(own, free int64) bool { return own/share >= free }
 
 // Write remembers a new request, and adds its key to the batch of its jobs. It keeps path.
 func (x *Keys) Write(batch *store.Batch, path string, use Use, r rows.Receipt, now clock.Instant, wall time.Time) {
@@ -200,7 +216,7 @@ func (x *Keys) lifetime(row rows.Idempotency) time.Duration {
 }
 
 func (x *Keys) remember(name fullName, row rows.Idempotency, until clock.Instant) {
-	k, before := x.byName[name], x.bytes
+	k := x.byName[name]
 	if k == nil {
 		k = &Key{fullName: name}
 		x.byName[name] = k
@@ -213,27 +229,25 @@ func (x *Keys) remember(name fullName, row rows.Idempotency, until clock.Instant
 		x.duplicates[k] = slices.Clone(row.Duplicates) // without spare capacity
 	}
 	x.count(k, 1)
-	x.attribute(k.path, x.bytes-before)
 	x.wheel.Set(k, until)
 }
 
-// count adds a key to the totals n times.
+// count adds a key to the totals of its family and its queue n times.
 func (x *Keys) count(k *Key, n int64) {
-	x.bytes += n * (k.charge() + duplicatesCharge(int64(len(x.duplicates[k]))))
+	own, bytes := x.byPath[k.path], n*(k.charge()+duplicatesCharge(int64(len(x.duplicates[k]))))
+	x.bytes += bytes
+	own.bytes += bytes
 	if k.lifetimeSecs > 0 {
 		x.long += n
 		x.longBytes += n * k.charge()
+		own.long += n
+	} else {
+		own.ordinary += n
 	}
-}
-
-// attribute adds a change of the total to a queue's part. A key's next sequence changes nothing.
-func (x *Keys) attribute(path string, bytes int64) {
-	if bytes == 0 {
-		return
-	}
-	x.bytesByPath[path] += bytes
-	if x.bytesByPath[path] == 0 {
-		delete(x.bytesByPath, path)
+	if own == (usage{}) {
+		delete(x.byPath, k.path)
+	} else {
+		x.byPath[k.path] = own
 	}
 }
 
@@ -242,9 +256,7 @@ func (x *Keys) Forget(path, name string) *Key {
 	k := x.byName[fullName{path, name}]
 	if k != nil {
 		x.wheel.Remove(k)
-		before := x.bytes
 		x.count(k, -1)
-		x.attribute(k.path, x.bytes-before)
 		delete(x.byName, k.fullName)
 		delete(x.duplicates, k)
 	}

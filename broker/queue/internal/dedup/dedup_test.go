@@ -62,6 +62,31 @@ func TestEachKindHasItsOwnLimit(t *testing.T) {
 	}
 }
 
+func TestOneQueueLeavesKeysForOthers(t *testing.T) {
+	for _, lifetimeSecs := range []uint32{60, 0} {
+		x, _ := newKeys()
+		x.Limits.QueueKeysMax, x.Limits.QueueLongKeysMax = 160, 160
+		use := func(n int) Use { return Use{fmt.Sprint(n), 0, lifetimeSecs} }
+		taken := 0
+		for ; x.Check(path, use(taken), 0).Code == 0; taken++ {
+			write(x, use(taken), rows.Receipt{FirstID: 1})
+		}
+		if taken != 150 {
+			t.Errorf("with the lifetime %d, a queue gets %d of 160 keys", lifetimeSecs, taken)
+		}
+		if v := x.Check("r/a/other", use(0), 0); v.Code != 0 {
+			t.Errorf("another queue: %+v", v)
+		}
+		if v := x.Check(path, Use{"0", 1, lifetimeSecs}, 0); v.Code != 0 {
+			t.Errorf("the next sequence of a known key: %+v", v)
+		}
+		x.Forget(path, "0")
+		if v := x.Check(path, use(taken), 0); v.Code != 0 {
+			t.Errorf("after an expiry: %+v", v)
+		}
+	}
+}
+
 func TestLoadedKeyKeepsItsChargeAndTheRestOfItsLifetime(t *testing.T) {
 	x, _ := newKeys()
 	use := Use{"k", 0, 60}
