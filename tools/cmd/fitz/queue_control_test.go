@@ -197,7 +197,8 @@ func TestGetAndWaitFollowAJob(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	s.ok("queue receive queue://r/a/k", "")
-	s.record("get", "3", exitFailure, "unknown")
+	s.record("get", "3", exitOK, "completed")
+	s.record("get", "99", exitFailure, "unknown")
 	s.record("wait", "3", exitOK, "completed")
 	s.record("wait", "99", exitFailure, "unknown")
 

@@ -25,9 +25,9 @@ type jobArgs struct {
 	Output output `embed:""`
 }
 
-const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is unknown,
-unless it or its queue has --keep-finished; "queue wait" also knows one that has just ended. --raw prints only the result.
-The command needs write permission on the queue.`
+const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is known
+for its own or its queue's --keep-finished, and while it is among the family's latest endings. --raw prints only the result.
+The command needs await or write permission on the queue.`
 
 // show prints a record.
 func (j *jobArgs) show(a *app, r fitz.QueueJobRecord) error {
@@ -95,7 +95,7 @@ func (c *queueGetCmd) Run(a *app) error {
 		return err
 	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		r, err := client.Queue().Get(ctx, c.Job.Route, c.Job.ID, nil)
+		r, err := client.Queue().Wait(ctx, c.Job.Route, c.Job.ID, 0, nil) // unlike Get, it knows the latest endings
 		if err != nil {
 			return err
 		}
