@@ -99,6 +99,11 @@ func Init(e store.Engine) error { return replica.Init(e) }
 // its majority for good.
 func Recover(e store.Engine) error { return replica.Recover(e, time.Now()) }
 
+// Unapplied returns the changes to a table that a stopped node has only in its log.
+func Unapplied(from store.Source, table store.Table) (store.Batch, error) {
+	return replica.Unapplied(from, table)
+}
+
 // Start returns once the node listens; there may be no leader yet. ctx bounds only the start.
 func Start(ctx context.Context, o Options) (*Node, error) {
 	n := &Node{

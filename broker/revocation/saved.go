@@ -14,21 +14,34 @@ import (
 // directory into the new one.
 type Saved struct{ periods map[Target]period }
 
-// Read returns the revocations of data that are in force at now. A malformed row is an error.
-func Read(data store.Source, now time.Time) (Saved, error) {
+// Read returns the revocations that are in force at now, once the later changes are applied to data.
+// A malformed row is an error.
+func Read(data store.Source, later store.Batch, now time.Time) (Saved, error) {
 	s := Saved{map[Target]period{}}
 	var malformed error
 	err := data.Scan([]byte{byte(store.Revocations)}, []byte{byte(store.Revocations) + 1}, false, func(key, value []byte) bool {
-		t, known := decodeTarget(store.Split(key))
-		p, whole := decodePeriod(value)
-		if !known || !whole {
-			malformed = store.Damage(key)
-		} else if !p.over(now) {
-			s.periods[t] = p
-		}
+		malformed = s.apply(store.Op{Verb: store.Set, Key: key, Value: value}, now)
 		return malformed == nil
 	})
+	for _, op := range later {
+		malformed = cmp.Or(malformed, s.apply(op, now))
+	}
 	return s, cmp.Or(err, malformed)
+}
+
+// apply sets or deletes one row. Nothing deletes a range of revocations.
+func (s Saved) apply(op store.Op, now time.Time) error {
+	t, known := decodeTarget(store.Split(op.Key))
+	p, whole := decodePeriod(op.Value)
+	switch {
+	case !known || op.Verb != store.Delete && !whole:
+		return store.Damage(op.Key)
+	case op.Verb == store.Delete || p.over(now):
+		delete(s.periods, t)
+	default:
+		s.periods[t] = p
+	}
+	return nil
 }
 
 // Carried is a revocation that restored data lacked, or had with an earlier end.

@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
+	"github.com/fitzwire/fitz/broker/cluster/certs"
 	"github.com/fitzwire/fitz/broker/internal/program"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -137,5 +138,67 @@ carried over: the revocation of sub "late" in family 2, until it is undone
 	p = serve(t, fault{}, dir, "--families", "2")
 	if _, listed := admin(t, p.addresses["admin"], settings.AdminPathRevocations+"?family=2"); !bytes.Contains(listed, []byte("late")) {
 		t.Errorf("%s", listed)
+	}
+}
+
+// The leader answers once a revocation is in the log, and a crash loses the rows that it has applied since.
+func TestRestoreCarriesTheLastRevocationsOfACrashedCluster(t *testing.T) {
+	issued, data, list := t.TempDir(), t.TempDir(), nodeList(t)
+	names := []string{"a", "b", "c"}
+	expect(t, program.ExitDone, "", append([]string{"cluster", "certs", issued}, names...)...)
+	expect(t, program.ExitDone, "", "cluster", "init", filepath.Join(data, "a"))
+	var nodes []*process
+	for _, name := range names {
+		files := certs.Files(issued, name)
+		nodes = append(nodes, serve(t, fault{}, filepath.Join(data, name), list, "--node", name,
+			"--cluster-tls-ca", files.CAFile, "--cluster-tls-cert", files.CertFile, "--cluster-tls-key", files.KeyFile))
+	}
+	var plain []byte
+	nodes[0].eventually("serving", func() bool {
+		status, body := admin(t, nodes[0].addresses["admin"], settings.AdminPathBackup)
+		plain = body
+		return status == http.StatusOK
+	})
+	nodes[0].revoke("family=1&value=last")
+	for _, p := range nodes {
+		p.kill()
+	}
+
+	backup, carrying := written(t, "backup", string(plain)), 0
+	for _, name := range names {
+		_, stdout, _ := command(t, "restore", backup, filepath.Join(t.TempDir(), "restored"), "--revocations-from", filepath.Join(data, name))
+		carrying += strings.Count(stdout, `carried over: the revocation of sub "last"`)
+	}
+	if carrying < 2 {
+		t.Errorf("%d directories have the revocation, want a majority", carrying)
+	}
+}
+
+func TestBackupKeyRotatesThroughBothRecipients(t *testing.T) {
+	p := serve(t, fault{}, filepath.Join(t.TempDir(), "data"))
+	_, plain := admin(t, p.addresses["admin"], settings.AdminPathBackup)
+	old, _ := age.GenerateX25519Identity()
+	next, _ := age.GenerateX25519Identity()
+	for _, keys := range [][]*age.X25519Identity{{old}, {old, next}, {next}} {
+		var recipients []age.Recipient
+		for _, key := range keys {
+			recipients = append(recipients, key.Recipient())
+		}
+		var encrypted bytes.Buffer
+		w, err := age.Encrypt(&encrypted, recipients...)
+		if err == nil {
+			_, err = w.Write(plain)
+		}
+		if err != nil || w.Close() != nil {
+			t.Fatal(err)
+		}
+		for _, key := range []*age.X25519Identity{old, next} {
+			status, want := program.ExitFailed, "encrypted for another key"
+			if slices.Contains(keys, key) {
+				status, want = program.ExitDone, "is intact"
+			}
+			expect(t, status, want, "restore", written(t, "backup", encrypted.String()), filepath.Join(t.TempDir(), "restored"),
+				"--age-identity-file", written(t, "key", key.String()))
+		}
 	}
 }

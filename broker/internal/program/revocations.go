@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/cluster"
 	"github.com/fitzwire/fitz/broker/revocation"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
@@ -30,8 +31,11 @@ func readRevocations(from string, dir disk.Options) (*carryOver, error) {
 		return c, nil
 	}
 	dir.Dir = from
-	err := disk.Read(dir, func(data store.Source) (err error) {
-		c.saved, err = revocation.Read(data, time.Now())
+	err := disk.Read(dir, func(data store.Source) error {
+		logged, err := cluster.Unapplied(data, store.Revocations)
+		if err == nil {
+			c.saved, err = revocation.Read(data, logged, time.Now())
+		}
 		return err
 	})
 	if err != nil {
@@ -45,7 +49,7 @@ func (c *carryOver) amend(restored store.Source) (rows store.Batch, err error) {
 	if c.from == "" {
 		return nil, nil
 	}
-	own, err := revocation.Read(restored, time.Now())
+	own, err := revocation.Read(restored, nil, time.Now())
 	if err == nil {
 		rows, c.carried = c.saved.Beyond(own)
 	}
