@@ -84,6 +84,17 @@ func rightsOf(scheme, access string) (rights, bool) {
 	return 0, false
 }
 
+// accessNames returns the words that may follow the "#" in any scheme, some of them repeatedly.
+func accessNames() []string {
+	names := []string{"read", "write"}
+	for _, p := range wire.Permissions {
+		if p.Level.Within() != 0 {
+			names = append(names, p.Level.String())
+		}
+	}
+	return names
+}
+
 // isPattern reports whether an entry starts with the scheme of a domain. Other entries are coarse
 // scopes or belong to other services.
 func isPattern(entry string) bool {

@@ -30,7 +30,7 @@ var (
 	rowKeys = []string{"uid", "gid", "key", "issuer", "subject", "family", "permissions"}
 	keyHash = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
 	// splitAccess is the comment that YAML makes of "pattern #read". The pattern alone would grant everything.
-	splitAccess = regexp.MustCompile(`^#(read|write|send|consume|call|serve)\b`)
+	splitAccess = regexp.MustCompile(`^#(` + strings.Join(accessNames(), "|") + `)\b`)
 )
 
 func (r tableReader) errorAt(n *yaml.Node, format string, args ...any) error {

@@ -170,6 +170,7 @@ func TestInvalidPrincipalsAreNamedWithTheirLine(t *testing.T) {
 		{may("['kv://a/**#rw']"), `:2: "kv://a/**#rw" is not a permission`},
 		{may("['kv://a#read']"), `:2: "kv://a#read" matches no route`},
 		{"principals:\n- uid: 1\n  family: 1\n  permissions:\n  - kv://a/** #read\n", ":5: the space before #"},
+		{"principals:\n- uid: 1\n  family: 1\n  permissions:\n  - queue://a/** #await\n", ":5: the space before #"},
 	} {
 		path := file(t, []byte(test[0]))
 		_, err := auth.OpenPrincipals(path, open(t, config()), tableOptions(clock.NewManual(now)))
