@@ -44,7 +44,7 @@ func (o Options) record(event audit.Event, r *http.Request, holder Holder, reaso
 	if event == audit.AdminChange {
 		effect = path.Audit
 	}
-	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(),
+	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(), "id_count", countIDs(shown),
 		"effect", effect, "reason", reason)
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -51,17 +52,22 @@ func moveIDsToQuery(w http.ResponseWriter, r *http.Request) error {
 }
 
 // parseBody reads a form or a JSON object, whose arrays become comma-separated lists. It goes by the
-// content, because curl calls every body a form.
+// content, because curl calls every body a form. A repeated member keeps all its values.
 func parseBody(text []byte) (url.Values, error) {
 	if !bytes.HasPrefix(text, []byte("{")) && string(text) != "null" {
 		return url.ParseQuery(string(text))
 	}
-	var object map[string]json.RawMessage
-	if err := json.Unmarshal(text, &object); err != nil {
+	if err := json.Unmarshal(text, &struct{}{}); err != nil {
 		return nil, err
 	}
-	members := url.Values{}
-	for name, value := range object {
+	members, decoder := url.Values{}, json.NewDecoder(bytes.NewReader(text))
+	_, _ = decoder.Token() // the text is valid
+	for decoder.More() {
+		name, _ := decoder.Token()
+		var value json.RawMessage
+		if err := decoder.Decode(&value); err != nil {
+			return nil, err
+		}
 		var items []json.RawMessage
 		if json.Unmarshal(value, &items) != nil {
 			items = []json.RawMessage{value}
@@ -72,9 +78,18 @@ func parseBody(text []byte) (url.Values, error) {
 				words[i] = string(item) // a number keeps all its digits
 			}
 		}
-		members.Set(name, strings.Join(words, ","))
+		members.Add(fmt.Sprint(name), strings.Join(words, ","))
 	}
 	return members, nil
+}
+
+// countIDs returns the length of a list of ids for the audit, which may cut the list. It is empty for
+// a single id, and for all.
+func countIDs(query url.Values) string {
+	if commas := strings.Count(query.Get(idsParameter), ","); commas > 0 {
+		return strconv.Itoa(commas + 1)
+	}
+	return ""
 }
 
 // logged returns the query for the log, with a count in place of the end of a long list of ids.

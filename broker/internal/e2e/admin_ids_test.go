@@ -14,7 +14,7 @@ import (
 )
 
 func TestLongListOfIDsGoesInTheBody(t *testing.T) {
-	b, log := startMarked(t)
+	b, log := startMarked(t, "--audit")
 	expect := func(path, body string, status int, want string) {
 		t.Helper()
 		request, _ := http.NewRequest(http.MethodPost, "http://"+b.Addresses()[settings.ListenerAdmin.Name]+path, strings.NewReader(body))
@@ -44,12 +44,16 @@ func TestLongListOfIDsGoesInTheBody(t *testing.T) {
 	if !strings.Contains(log.String(), "and+1002+more") {
 		t.Errorf("the log does not count the ids that it leaves out: %.300s", log)
 	}
+	if !strings.Contains(log.String(), `"id_count":"2002"`) {
+		t.Errorf("the audit does not count the ids: %.300s", log)
+	}
 
 	largest := "ids=" + strings.Repeat("0,", bounds.AdminBodyBytesMax/2-3) + "00"
 	expect(cancel, largest, http.StatusOK, `"count":0,`)
 	expect(cancel, largest+"0", http.StatusBadRequest, "admin_body_bytes_max")
 	expect(cancel, `{"ids": []}`, http.StatusBadRequest, "ids.invalid")
 	expect(cancel, `{"ids": [1`, http.StatusBadRequest, "body.invalid")
+	expect(cancel, fmt.Sprintf(`{"ids": [%s], "ids": [0]}`, id[3].ID), http.StatusBadRequest, "given twice")
 	expect(cancel, "ids=all&family=2", http.StatusBadRequest, "body.invalid")
 	expect(cancel+"&ids=all", "ids="+id[3].ID, http.StatusBadRequest, "query.invalid")
 	expect(settings.AdminPathQueuePurge+named, "ids="+id[3].ID, http.StatusBadRequest, "query.invalid")
