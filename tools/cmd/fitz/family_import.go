@@ -73,6 +73,9 @@ func (c *familyImportCmd) Run(a *app) error {
 		if t.ImportedEmpty {
 			a.note("the input has no stored rows of the family; its counters and revocations are carried over")
 		}
+		if !c.Move {
+			a.note("this broker keeps its revocations; if the input is from another, repeat those made there since with fitz token revoke")
+		}
 		if t.Frozen {
 			return a.showFamily(t, "is imported, and stays frozen until fitz family thaw")
 		}

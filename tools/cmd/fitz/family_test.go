@@ -48,6 +48,8 @@ func TestFamilyMovesThroughAFileAndAPipe(t *testing.T) {
 		step{line: line + "-", input: plain, out: "family 1 is imported, and stays frozen until fitz family thaw\n"},
 		step{line: "family thaw @ --family 1", out: "family 1 is serving\n"},
 	)
+	newSite(t).steps(step{line: "family import @ --family 1 -", input: plain, out: "family 1 is imported and serving\n",
+		message: "repeat those made there since"})
 	for _, s := range []*site{source, target} {
 		if value := s.ok("kv get kv://r/a/k colour", ""); !strings.HasPrefix(value, "blue") {
 			t.Errorf("%q", value)
