@@ -37,6 +37,7 @@ x-node: &node
     FITZ_ADMIN_TOKENS_FILE: /run/secrets/admin_tokens
 
 # The secrets are mounted as a directory, because a mounted file does not follow a rename.
+# The user 65532 must be able to read the directory and its files.
 services:
   a:
     <<: *node
