@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -43,10 +44,13 @@ type span struct {
 	from, to uint64
 	// matching is how many of them at least matched the filter of a filtered consumer.
 	matching uint64
+	// evicted means that the stream's limit for each subject may have removed them, wherever they were in the stream.
+	evicted bool
 }
 
-// gaps finds the messages that a stream has dropped from its start before the consumer read them. Holes further on are
-// no gap, as in a compacted Kafka topic: a newer message or an operator has replaced or deleted those messages.
+// gaps finds the messages that a stream has dropped before the consumer read them: from its start, or at a limit for
+// each subject. Other holes are no gap, as in a compacted Kafka topic: an operator has deleted those messages, or the
+// stream keeps only the latest value of each subject.
 //
 // The server does not tell the subjects of deleted messages. A filtered consumer therefore has a gap only where its
 // count of waiting messages fell by more than it delivered, which it can see only while connected.
@@ -57,6 +61,7 @@ type gaps struct {
 	filtered bool
 	consumed bool // the stream deletes acknowledged messages
 	drops    bool // it has limits that delete others
+	evicts   bool // it keeps several messages of each subject, and deletes the oldest beyond those
 
 	// As of the last delivery.
 	next     uint64 // the first sequence number that was neither delivered nor reported
@@ -72,7 +77,8 @@ func newGaps(stream jetstream.Stream, consumer *jetstream.ConsumerInfo) (*gaps, 
 		stream: stream, name: info.Config.Name, created: consumer.Created,
 		filtered: !coversStream(filtersOf(consumer.Config), info.Config),
 		consumed: info.Config.Retention != jetstream.LimitsPolicy, drops: len(droppingLimits(info.Config)) > 0,
-		next: consumer.Delivered.Stream + 1, delivery: consumer.Delivered.Consumer, waiting: consumer.NumPending,
+		evicts: info.Config.MaxMsgsPerSubject > 1 && !info.Config.DiscardNewPerSubject,
+		next:   consumer.Delivered.Stream + 1, delivery: consumer.Delivered.Consumer, waiting: consumer.NumPending,
 	}
 	missed := span{from: g.next, to: info.State.FirstSeq}
 	if consumer.NumAckPending > 0 && consumer.AckFloor.Stream > 0 {
@@ -113,9 +119,10 @@ func (g *gaps) skippedBefore(meta *jetstream.MsgMetadata) (skipped span) {
 	consecutive := meta.Sequence.Consumer == g.delivery+1 // otherwise an earlier runner took the messages between
 	if consecutive && meta.NumDelivered == 1 && sequence > g.next && g.countsBefore(meta.Timestamp) {
 		if !g.filtered {
-			skipped = span{from: g.next, to: sequence}
+			// Holes between older messages may be older than the consumer.
+			skipped = span{from: g.next, to: sequence, evicted: g.evicts && meta.Timestamp.After(g.created)}
 		} else if g.waiting > meta.NumPending+1 {
-			skipped = span{g.next, sequence, g.waiting - meta.NumPending - 1}
+			skipped = span{from: g.next, to: sequence, matching: g.waiting - meta.NumPending - 1}
 		}
 	}
 	if consecutive || meta.NumDelivered == 1 { // after a break, only a first delivery shows the position
@@ -145,6 +152,27 @@ func (g *gaps) report(skipped span, first uint64) []kind.Message {
 	if g.filtered {
 		problem = fmt.Errorf("%w, and at least %d of them matched the filter", problem, min(skipped.matching, to-from))
 	}
+	return g.deadLetter(from, to, problem)
+}
+
+// reportEvicted returns one dead letter for all that a limit for each subject has removed between some arrivals, if
+// anything. Such holes can be as many as the messages. Those before the stream's first message are left to report.
+func (g *gaps) reportEvicted(arrivals []arrival, first uint64) []kind.Message {
+	var from, to, count uint64
+	for _, a := range arrivals {
+		if start := max(a.skipped.from, first); a.skipped.evicted && start < a.skipped.to {
+			from, to, count = cmp.Or(from, start), a.skipped.to, count+a.skipped.to-start
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	return g.deadLetter(from, to, fmt.Errorf(
+		"%d of the messages %d to %d were deleted from the stream %s before they were read: see its max_msgs_per_subject",
+		count, from, to-1, g.name))
+}
+
+func (g *gaps) deadLetter(from, to uint64, problem error) []kind.Message {
 	id := fmt.Sprintf("%s/gap/%d/%d/%d", g.name, from, to, g.created.UnixNano())
 	return []kind.Message{{Topic: g.name, ID: id, Problem: problem}}
 }

@@ -4,6 +4,7 @@ package nats
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
@@ -88,16 +90,32 @@ func TestCoreNATSSinkInTrouble(t *testing.T) {
 	}.Run(t)
 }
 
-func TestCopyOfAnUnsentMessageIsLogged(t *testing.T) {
+func TestCopyOfAnUnsentMessageKeepsItsOptions(t *testing.T) {
 	t.Parallel()
 	rig := connecttest.NewRig(t, "{kind: nats, "+startServer(t, denying("a")).url()+"}")
 	rig.Apply("sink: {kind: nats, endpoint: e, subject: a}")
-	rig.Send("denied")
-	id := strconv.FormatUint(rig.Messages(connecttest.Queue)[0].ID, 10)
+	q, ctx := rig.Client.Queue(), t.Context()
+	options := &fitz.SendOptions{ExpiresAfter: 24 * time.Hour, Group: "g", Priority: 7, MaxAttempts: 3}
+	id, err := q.Send(ctx, connecttest.Queue, []byte("denied"), options)
+	kindtest.Check(t, err)
+	original, err := q.Get(ctx, connecttest.Queue, id, nil)
+	kindtest.Check(t, err)
 	runner := rig.StartRunner()
 	rig.Await("the warning", func() bool {
-		return strings.Contains(runner.Log(), `has no expiry or max_attempts" connector=c id=`+id+"\n")
+		return strings.Contains(runner.Log(), `a copy is at the end of its queue" connector=c id=`+fmt.Sprintln(id))
 	})
+	var copied fitz.QueueJobRecord
+	rig.Await("a copy that the next probe has not taken", func() bool {
+		for _, m := range rig.Messages(connecttest.Queue) {
+			copied, err = q.Get(ctx, connecttest.Queue, m.ID, nil)
+			kindtest.Check(t, err)
+		}
+		return copied.State == fitz.QueueJobStateReady
+	})
+	if copied.ID == id || copied.Group != "g" || copied.Priority != 7 || copied.MaxAttempts != 3 ||
+		copied.ExpiresAt.Sub(original.ExpiresAt).Abs() > time.Hour {
+		t.Errorf("the copy of %+v is %+v", original, copied)
+	}
 }
 
 func TestDeniedPublishIsMarkedAndSparesTheOthers(t *testing.T) {

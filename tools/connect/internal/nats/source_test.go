@@ -174,7 +174,42 @@ func TestOtherSubjectsAndReplacedMessagesAreNoGap(t *testing.T) {
 	create(t, js, jetstream.StreamConfig{Name: "latest", MaxMsgsPerSubject: 1})
 	publish(t, js, "latest.a", 1, 1)
 	publish(t, js, "latest.b", 2, 4)
-	settle(t, d.Source(t, "stream: latest"), "1", "4")
+	source = d.Source(t, "stream: latest")
+	settle(t, source, "1", "4")
+	disconnect(t, js, "latest", source)
+	publish(t, js, "latest.b", 5, 7)
+	settle(t, d.Source(t, "stream: latest"), "7")
+}
+
+func TestMessagesBeyondTheLimitOfTheirSubjectAreReported(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, "")
+	js, d := s.client(t), s.direct(JetStream)
+	create(t, js, jetstream.StreamConfig{Name: "s", MaxMsgsPerSubject: 2})
+	publish(t, js, "s.oldest", 1, 1)
+	publish(t, js, "s.a", 2, 5)
+	source := d.Source(t, "stream: s")
+	settle(t, source, "1", "4", "5") // a first start has no gap
+	disconnect(t, js, "s", source)
+
+	publish(t, js, "s.a", 6, 10)
+	source = d.Source(t, "stream: s")
+	expectGap(t, source, "3 of the messages 6 to 8 were deleted from the stream s")
+	settle(t, source, "9", "10")
+	disconnect(t, js, "s", source)
+
+	publish(t, js, "s.a", 11, 12) // which removes only acknowledged messages
+	settle(t, d.Source(t, "stream: s"), "11", "12")
+}
+
+func TestHolesOfOneBatchShareAReport(t *testing.T) {
+	t.Parallel()
+	hole := func(from, to uint64) arrival { return arrival{skipped: span{from: from, to: to, evicted: true}} }
+	reports := (&gaps{name: "s"}).reportEvicted([]arrival{hole(1, 3), hole(4, 7), {}, hole(9, 10)}, 5)
+	if len(reports) != 1 {
+		t.Fatalf("%+v", reports)
+	}
+	kindtest.Fails(t, reports[0].Problem, "3 of the messages 5 to 9 were deleted")
 }
 
 func TestOversizeMessagesWaitInTheServer(t *testing.T) {

@@ -191,23 +191,28 @@ func (s *streamSource) Receive(ctx context.Context, limit int) ([]kind.Message, 
 // not lose a report or close the connection.
 func (s *streamSource) prepare(arrivals []arrival) error {
 	var first uint64 // of the stream, which is asked once for a batch
+	if slices.ContainsFunc(arrivals, func(a arrival) bool { return a.skipped.from != 0 }) {
+		err := s.call(s.life, func(ctx context.Context) (err error) {
+			first, err = s.gaps.firstSequence(ctx)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	s.addReports(s.gaps.reportEvicted(arrivals, first))
 	for _, a := range arrivals {
-		if a.skipped.from != 0 && first == 0 {
-			err := s.call(s.life, func(ctx context.Context) (err error) {
-				first, err = s.gaps.firstSequence(ctx)
-				return err
-			})
-			if err != nil {
-				return err
-			}
-		}
-		for _, report := range s.gaps.report(a.skipped, first) {
-			s.budget.Hold(report)
-			s.ready = append(s.ready, report)
-		}
+		s.addReports(s.gaps.report(a.skipped, first))
 		s.ready = append(s.ready, a.Message)
 	}
 	return nil
+}
+
+func (s *streamSource) addReports(reports []kind.Message) {
+	for _, report := range reports {
+		s.budget.Hold(report)
+		s.ready = append(s.ready, report)
+	}
 }
 
 // Ack waits for the server's confirmation of the last acknowledgement, which covers those before it.

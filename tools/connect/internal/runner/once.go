@@ -13,10 +13,11 @@ import (
 // send it twice. From then on only the runner has it: if it has certainly not arrived, a copy goes to the end of the
 // queue, and if that is unknown, to the connector's dead letters.
 func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJob, out kind.Message) error {
-	if j.windowAhead != nil { // a crash loses what has left the queue: one window at most
+	original := p.readOriginal(ctx, m) // while the job exists, and before the wait, which hides the round trip
+	if j.windowAhead != nil {          // a crash loses what has left the queue: one window at most
 		p.await(j.windowAhead)
 	}
-	if !p.connected() {
+	if !p.connected() || ctx.Err() != nil {
 		return release(ctx)
 	}
 	lasting := context.WithoutCancel(ctx) // each request ends at the client's request timeout
@@ -45,20 +46,9 @@ func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJo
 	case result == failed: // a copy has no count of attempts, so a message that always fails would circle for ever
 		p.keepAsDeadLetter(lasting, m, out, err)
 	default:
-		p.returnCopy(lasting, m, out)
+		p.returnCopy(lasting, m, original, out)
 	}
 	return nil
-}
-
-// returnCopy adds a message that was not sent to its queue again. A delivery does not tell a
-// message's expiry or max_attempts, so the copy cannot have them.
-func (p *sinkPump) returnCopy(ctx context.Context, m *fitz.QueueMessage, out kind.Message) {
-	headers := fitz.Headers(m.Headers)
-	if err := p.send(ctx, p.def.Queue, m.Body, fitz.SendOptions{Headers: &headers, Key: out.ID}); err != nil {
-		p.keepAsDeadLetter(ctx, m, out, fmt.Errorf("not sent, and not returned to its queue: %w", err))
-		return
-	}
-	p.log.Warn("message not sent: its copy in the queue has no expiry or max_attempts", "id", m.ID)
 }
 
 // keepAsDeadLetter makes a dead letter of a message that has already left its queue.
