@@ -97,17 +97,18 @@ func TestBatchWithALostReplyIsStoredOnce(t *testing.T) {
 	s.steps(step{line: "queue peek queue://r/a/k --raw", out: strings.ReplaceAll(lines, "\n", "")})
 }
 
-// The stored batch fills the quota, so its resend is rejected before the broker looks at its key.
+// The stored batch fills the quota, so its resend is rejected before the broker looks at its key. The route, which
+// the error contains, resembles the name of a limit.
 func TestBatchInDoubtKeepsItsKeyAtAFullQuota(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "--storage-quota", "1=1000")
 	s.proxy.set(trap{typ: wire.TypeQueueEnqueueBatch, delivered: true})
-	sender := s.start("queue send queue://r/a/k --lines")
+	sender := s.start("queue send queue://r/a/queue_k --lines")
 	sender.write(numbers(1, 100))
 	sender.messages.line("fitz: line 1: trying again")
-	s.steps(step{line: "queue receive queue://r/a/k --count 100", out: numbers(1, 100)})
+	s.steps(step{line: "queue receive queue://r/a/queue_k --count 100", out: numbers(1, 100)})
 	sender.end(exitOK)
-	s.steps(step{line: "queue peek queue://r/a/k"})
+	s.steps(step{line: "queue peek queue://r/a/queue_k"})
 }
 
 func TestPeekAndCancel(t *testing.T) {

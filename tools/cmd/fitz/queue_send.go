@@ -169,8 +169,7 @@ func (s *sender) batch(ctx context.Context, bodies [][]byte, unsure bool) (int, 
 	count := s.fitting(bodies)
 	receipt, err := s.send(ctx, bodies[:count], s.key)
 	unsure = unsure || fitz.OutcomeOf(err) == fitz.OutcomeUnknown // the SDK may have resent it
-	// The broker checks the key before the queue's own limits, so an error that names one shows that nothing is stored.
-	if count > 1 && errors.Is(err, fitz.ErrQueueFull) && (!unsure || strings.Contains(err.Error(), "queue_")) {
+	if count > 1 && errors.Is(err, fitz.ErrQueueFull) && (!unsure || namesQueueLimit(err)) {
 		s.most, s.key = count/2, ""
 		return 0, nil
 	}
@@ -180,6 +179,13 @@ func (s *sender) batch(ctx context.Context, bodies [][]byte, unsure bool) (int, 
 	s.most, s.key = min(2*s.most, bounds.QueueBatchMax), ""
 	receipt.Duplicate = false // the key is this command's own, so the batch was only resent
 	return s.report(receipt, count)
+}
+
+// namesQueueLimit reports whether the broker's message starts with a limit of queues. The broker checks those
+// after the key, so such an error shows that nothing is stored.
+func namesQueueLimit(err error) bool {
+	var rejection *fitz.Error
+	return errors.As(err, &rejection) && strings.HasPrefix(rejection.Text, "queue_")
 }
 
 // budget returns the room for entries in one request, and what each takes apart from its body.
