@@ -124,7 +124,22 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 		return !open
 	})
 	k.ready = nil
+	if !s.has(wire.CapJobControl) {
+		k.dropResults(ready)
+	}
 	return batchOutcomes(ready, s.valueMax())
+}
+
+// dropResults lets jobs complete on a broker that keeps no records, as after a failover during an upgrade, and reports
+// their lost results. The lock is held.
+func (k *QueueConsumer) dropResults(outcomes []*outcome) {
+	for _, o := range outcomes {
+		if o.settlement.HasResult {
+			o.settlement.Result, o.settlement.HasResult = nil, false
+			lost := local(sdk.CodeConnUnsupported, "result dropped: the broker lacks the capability job_control", nil)
+			k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: o.route, Err: in(sdk.OpQueueSettle, o.route, lost)})
+		}
+	}
 }
 
 // send writes one SETTLE, and leaves its reply to another goroutine.
@@ -198,13 +213,11 @@ func (k *QueueConsumer) resend(s *session, b batch, mayHaveApplied bool) {
 // batch is the outcomes of one SETTLE: at least one, all in one queue.
 type batch []*outcome
 
-// request returns the SETTLE in the form that the broker of a session understands. One without job_control, as after a
-// failover during an upgrade, keeps no record and so gets no result.
+// request returns the SETTLE in the form that the broker of a session understands.
 func (b batch) request(s *session) *wire.QueueSettleRequest {
 	m := &wire.QueueSettleRequest{Route: b[0].route, Settlements: make([]wire.QueueSettlement, len(b))}
 	for i, o := range b {
 		m.Settlements[i] = o.settlement
-		m.Settlements[i].HasResult = o.settlement.HasResult && s.has(wire.CapJobControl)
 		m.Settlements[i].HasUnstarted = o.settlement.HasUnstarted && s.has(wire.CapJobEndings)
 		m.Settlements[i].HasUndecodable = o.settlement.HasUndecodable && s.has(wire.CapJobEndings)
 		if o.unconfirmed && s.has(wire.CapWorkers) {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
+import { inspect } from 'node:util';
 import { Commit } from '@fitzwire/client/commit';
 import { type QueueEntry, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { Deferred, sleep } from '../src/base/clock.js';
@@ -231,6 +232,7 @@ test('a handler outlasts a report without a session, and reports in the next', a
 
 test('jobs with a result complete after a failover to an earlier release', async (t) => {
   const { jobs, broker, clock, offer, outcomes, parts, run } = await shop(t, 2);
+  const warn = t.mock.method(console, 'warn', () => {});
   const failedOver = sleep(clock, 2000).then(() => {
     offer(Capability.levels);
     broker.cut();
@@ -247,6 +249,8 @@ test('jobs with a result complete after a failover to an earlier release', async
     parts.map(({ kind }) => kind),
     ['complete'],
   );
+  const warnings = warn.mock.calls.map((call) => inspect(call.arguments));
+  assert.equal(warnings.filter((text) => text.includes('result dropped')).length, 1, warnings.join('\n'));
 });
 
 test('an outbox rejects the options that would end it, and counts the others', async (t) => {

@@ -6,6 +6,7 @@ import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { retryBackoff } from '../gen/defaults.js';
 import { type QueueSettlement, queueSettle } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 import type { Reporter } from './reporter.js';
 import { addTo, batchesOf, reservationEnded, type Settlement, sendSettle } from './settle.js';
 
@@ -123,7 +124,18 @@ export class Outcomes {
       this.#changed();
     };
     const send = () => sendSettle(session, batch.route, batch.settlements, signal, sent);
-    return (await engine.background(queueSettle, batch.route, send)).stale;
+    const { stale } = await engine.background(queueSettle, batch.route, send);
+    if (!session.offers(Capability.jobControl)) this.#reportDroppedResults(batch);
+    return stale;
+  }
+
+  /** Reports the results that `sendSettle` has left out for a broker that keeps no records. */
+  #reportDroppedResults({ route, settlements }: Batch): void {
+    const count = settlements.filter(({ result }) => result !== undefined).length;
+    if (count === 0) return;
+    const lost = failure('conn.unsupported', 'result dropped: the broker lacks the capability job_control');
+    const error = named('queue.settle', route, lost);
+    this.#reporter.report({ name: 'fitz.queue.request_failed', route, error, count });
   }
 
   /** Repeats a SETTLE that has failed. IDs that an earlier attempt may have settled do not count as stale. */

@@ -362,6 +362,35 @@ func TestCommitOutlastsAFailoverToAnEarlierRelease(t *testing.T) {
 	})
 }
 
+// a handler's job completes if the next leader is of an earlier release, and its lost result is reported once.
+func TestResultThatAnEarlierReleaseCannotKeepIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker, dropped := fitztest.Start(t), make(chan error, 8)
+		c := connect(t, broker, fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
+			if e.Name == fitz.EventQueueRequestFailed && strings.Contains(e.Err.Error(), "result dropped") {
+				dropped <- e.Err
+			}
+		}}))
+		id := sendJob(t, c.Queue(), nil)
+		consume(t, c, nil, func(_ context.Context, m *fitz.QueueMessage) error {
+			err := m.SetResult([]byte("done"))
+			pass(5 * time.Second)
+			return err
+		})
+		pass(3 * time.Second)
+		editHello(t, broker, withoutJobControl)
+		broker.Network().Cut()
+		pass(10 * time.Second)
+		if len(dropped) != 1 {
+			t.Fatalf("%d results were reported as dropped", len(dropped))
+		}
+		wantCode(t, <-dropped, fitz.ErrConnUnsupported)
+		for m, err := range c.Queue().Peek(t.Context(), jobs, nil) {
+			t.Errorf("the job %d is not completed: %+v, %v", id, m, err)
+		}
+	})
+}
+
 // Submit and SubmitMany report duplicates, also with a body that travels in blocks.
 func TestSubmitReportsDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
