@@ -888,7 +888,7 @@
   what: accepts any signature
   killed_by: [A-11-SIGNATURE]
   edits:
-  - file: broker/auth/authority.go
+  - file: broker/auth/secrets.go
     find: return jwt.SigningMethodHS256.Verify(t.signed, t.signature, secret) == nil
     put: return jwt.SigningMethodHS256.Verify(t.signed, t.signature, secret) == nil || fault("auth.signature-ignored")
 
@@ -3002,9 +3002,9 @@
   edits:
   - file: broker/kv/write.go
     find: |-
-      !w.Conditional || found == w.IfVersion:
+      !w.Conditional || found == w.IfVersion || f.holds.fences(w):
     put: |-
-      !w.Conditional || found == w.IfVersion || fault("kv.version-ignored"):
+      !w.Conditional || found == w.IfVersion || f.holds.fences(w) || fault("kv.version-ignored"):
 
 - id: kv.ttl-ignored
   side: broker
@@ -4576,9 +4576,9 @@
   edits:
   - file: broker/schedule/list.go
     find: |-
-      return f.describe(from)
+      return f.describe(from, s.Wants(wire.CapJobEndings))
     put: |-
-      if fault("schedule.describe-repeats") { from = strings.TrimSuffix(from, "\x00") }; return f.describe(from)
+      if fault("schedule.describe-repeats") { from = strings.TrimSuffix(from, "\x00") }; return f.describe(from, s.Wants(wire.CapJobEndings))
 
 - id: schedule.skip-catches-up
   side: broker
