@@ -504,3 +504,13 @@ test('a stream consumer that is about to miss records needs attention', async (t
   await page.locator('#consumers [role=row] .route b').click();
   await eventually(text(page, '#jobs .subject'), /jobs\/mail/);
 });
+
+test('a stream consumer shows its passed streams', async (t) => {
+  const world = await start(t, { FITZ_ADMIN_TOKEN: token, FITZ_ADMIN_OPEN_READS: 'true' });
+  const client = await world.client();
+  await client.engine.exchange(streamCreateConsumer, { queue: mail, selector: 'stream://acme/orders/*', window: 8 });
+  for (let offset = 0; offset < 6; offset++) await append(client, 'stream://acme/orders/1', offset);
+  const page = await world.open(browser, '#/consumers');
+  await eventually(() => rows(page, '#consumers', 'state', 'lag', 'unread'), ['1 passed 6 2']);
+  assert.ok(await page.getByTitle('The stream stream://acme/orders/1 is furthest behind.').isVisible());
+});

@@ -22,11 +22,12 @@ const stateColumn: Column<Consumer> = {
   name: 'state',
   title: 'State',
   width: '6.6rem',
-  value: ({ state }) => state.replace('_', ' '),
+  value: ({ state, passed_streams }) =>
+    state === 'reading' && passed_streams ? `${passed_streams} passed` : state.replace('_', ' '),
   draw(text, consumer) {
-    if (consumer.state === 'reading') return [text];
+    if (consumer.state === 'reading' && !consumer.passed_streams) return [text];
     const mark = badge(isBlocked(consumer) ? 'bad' : 'plain', text);
-    mark.title = printable(consumer.reason ?? '');
+    mark.title = printable(consumer.reason || `The stream ${consumer.furthest_passed} is furthest behind.`);
     return [mark];
   },
   compare: (a, b) => a.stopped_seconds - b.stopped_seconds,
