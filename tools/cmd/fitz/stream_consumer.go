@@ -162,7 +162,8 @@ type consumerSeekCmd struct {
 // Help is the long help text.
 func (*consumerSeekCmd) Help() string {
 	return `The command prints the new position. Existing jobs stay, and records that are read again make new jobs. To pass a
-corrupt record, give the next position. It needs read permission on the streams and write permission on the queue.`
+corrupt record, give the next position. Only --start end skips the records of passed streams (see info). It needs read
+permission on the streams and write permission on the queue.`
 }
 
 // Run moves a consumer.

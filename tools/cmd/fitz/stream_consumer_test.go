@@ -54,3 +54,24 @@ func TestStreamConsumers(t *testing.T) {
 	shows("stream consumer rm queue://r/a/q --json", `"deleted":true`)
 	shows("stream consumer rm queue://r/a/q --json", `"deleted":false`)
 }
+
+func TestConsumerShowsItsPassedStreams(t *testing.T) {
+	t.Parallel()
+	const info = "stream consumer info queue://r/a/q"
+	s := newSite(t)
+	for range 6 {
+		s.ok("stream append stream://r/a/k waits", "")
+	}
+	s.ok("stream consumer create queue://r/a/q --from stream://r/a/* --window 8", "")
+	// The first job is stored with the passed stream. The three that remain are too many for it to catch up.
+	s.steps(step{line: "queue receive queue://r/a/q --wait 30s", out: "waits\n"})
+	for line, want := range map[string]string{
+		"stream consumer ls @": "passed streams: 1, of which stream://r/a/k is furthest behind",
+		info:                   "passed streams 1 passed offsets 2 furthest passed stream://r/a/k",
+		info + " --json":       `"passed_offsets":2,"passed_streams":1`,
+	} {
+		if got := strings.Join(strings.Fields(s.ok(line, "")), " "); !strings.Contains(got, want) {
+			t.Errorf("%s printed %q, want %q", line, got, want)
+		}
+	}
+}
