@@ -47,6 +47,12 @@ func (a *admission) share(o *offer) int64 {
 	return a.streamShare(a.turn.definition, a.turn.occupancy, a.turn.jobs[o.job].Bytes())
 }
 
+// isShortOfRoom reports whether a stream must keep to its share. Until then its records become jobs,
+// because retention or a deletion can remove a passed record, but not a job.
+func (a *admission) isShortOfRoom(o queue.Occupancy) bool {
+	return a.full != "" || o.Jobs >= int64(a.turn.Window)/2 || o.Bytes >= a.Limits.StreamConsumerWindowBytesMax/2
+}
+
 // admit adds the jobs of a page to the batch, and cuts the page at the first record that must wait.
 // With passing, a record of a stream that has its share does not wait, but is passed.
 func (a *admission) admit(p *page, passing bool) {
@@ -103,7 +109,7 @@ func (a *admission) plan(offers []offer, passing bool) (jobs []queue.Job, planne
 		switch {
 		case hasShare && !passing:
 			return jobs, i, stop{}
-		case hasShare && a.mayPass(c, len(passes)):
+		case hasShare && a.isShortOfRoom(o) && a.mayPass(c, len(passes)):
 			x.passes, passes[name] = true, true
 		case a.full != "" && (hasShare || int64(len(jobs)) >= room):
 			return jobs, i, stop{state: wire.StreamConsumerStateQueueFull, reason: a.full}

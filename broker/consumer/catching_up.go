@@ -10,14 +10,18 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// catchUpsMax is how many passed streams one turn reads.
-const catchUpsMax = 64
+const (
+	catchUpsMax = 64 // due streams that one turn reads
+	checksMax   = 16 // other passed streams that one round checks for removed records
+)
 
 // catchUp is a page of one passed stream.
 type catchUp struct {
 	page
 	stream *passedStream
 	jobs   int64 // that the stream has in the queue
+	// checkOnly makes no job, and only moves the stream past its removed records.
+	checkOnly bool
 }
 
 // dueStreams returns the passed streams that have worked off half of their share, the emptiest
@@ -34,6 +38,21 @@ func dueStreams(t *turn, staging *queue.Staging) (due []catchUp) {
 	return due[:min(len(due), catchUpsMax)]
 }
 
+// withChecks adds the streams that are not due and were read longest ago. A stuck stream is never
+// due, and the loss of its records must not stay unreported until it moves again.
+func withChecks(t *turn, due []catchUp) []catchUp {
+	var others []catchUp
+	for _, p := range t.passed {
+		if !slices.ContainsFunc(due, func(u catchUp) bool { return u.stream == p }) {
+			others = append(others, catchUp{stream: p, checkOnly: true})
+		}
+	}
+	slices.SortFunc(others, func(a, b catchUp) int {
+		return cmp.Or(cmp.Compare(a.stream.readAt, b.stream.readAt), a.stream.route.Compare(b.stream.route))
+	})
+	return append(due, others[:min(len(others), checksMax)]...)
+}
+
 // readPassed makes the next jobs of the due streams, without the lock.
 func (f *family) readPassed(t *turn) {
 	for i := range t.catchUps {
@@ -44,7 +63,7 @@ func (f *family) readPassed(t *turn) {
 		var err error
 		u.progress, u.more, err = t.feed.ReadStream(p.route, p.next, p.end, func(rec *stream.Record) bool {
 			repeated = rec.Position >= t.from // a seek has gone back, so the position will meet this record
-			return !repeated && int64(len(u.offers)) < room && f.offerJob(t, &u.page, rec)
+			return !repeated && !u.checkOnly && int64(len(u.offers)) < room && f.offerJob(t, &u.page, rec)
 		})
 		u.more = u.more && !repeated
 		u.noteCorruption(err)
@@ -66,7 +85,7 @@ func (a *admission) catchUp(u *catchUp) (moved bool, noRoom stop) {
 	counted := min(u.progress.Removed, p.counted)
 	f.countRemoved(c, u.progress.Removed-counted)
 	moved = u.progress.Next != p.next || !u.more
-	p.next = u.progress.Next
+	p.next, p.readAt = u.progress.Next, f.Clock.Now()
 	if !u.more {
 		p.end = p.next
 	}

@@ -110,6 +110,9 @@ func (f *family) read(t *turn) {
 	f.domain.queues.Stage(f.Number, func(staging *queue.Staging) {
 		t.occupancy, t.catchUps = staging.Occupancy(t.queue), dueStreams(t, staging)
 	})
+	if t.inRound {
+		t.catchUps = withChecks(t, t.catchUps)
+	}
 	t.noRoom = f.Store.Refusal(store.Adding)
 	if t.noRoom != "" && f.domain.Store.Refusal(store.Adding) == "" && f.Store.Refusal(store.Removing) == "" {
 		t.noRoom, t.quotaFull = "", t.noRoom // the disk has room, and only the family has none

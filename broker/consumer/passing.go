@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
@@ -21,6 +22,7 @@ type passedStream struct {
 	removedAt uint64 // the consumer's removed offsets when end was set
 	share     int64  // of the window, when the stream last had a record to add
 	corrupt   stop   // why its next record cannot become a job
+	readAt    clock.Instant
 }
 
 // unread returns how many offsets the consumer has to catch up on.

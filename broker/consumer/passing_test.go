@@ -14,8 +14,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// smallShares is a window in which each stream has a share of four jobs.
-const smallShares = 20
+// smallShares is a window in which each stream has a share of four jobs, which is also its half.
+const smallShares = 9
 
 // numbers returns the words from first to last.
 func numbers(first, last int) string {
@@ -80,20 +80,62 @@ func TestFailingStreamIsPassed(t *testing.T) {
 	w.Check()
 }
 
+// S-98: jobs outlast their records, so a consumer with room passes nothing.
+func TestStreamIsNotPassedWhileTheWindowHasRoom(t *testing.T) {
+	w := inMemory(t, nil)
+	w.feed(every, 0)
+	w.append(area+"x", numbers(1, 300))
+	w.passes("0 0")
+	w.must(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: area + "x"}, nil)
+	equal(t, w.drain(), numbers(1, 300))
+}
+
+// S-98
+func TestHalfOfTheWindowsBytesStartsPassing(t *testing.T) {
+	w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerWindowBytesMax = 100_000 })
+	w.feed(every, 0)
+	for range 12 {
+		w.must(wire.TypeStreamAppendBatch,
+			&wire.StreamAppendBatchRequest{Route: area + "x", Sync: true, Records: []record{{Body: make([]byte, 10_000)}}}, nil)
+	}
+	w.is(reading, "position=12 unread=7 unfinished=5 removed=0")
+}
+
+// S-98: the loss shows while the streams are stuck, also beyond those that one round checks.
+func TestRemovedRecordsOfStuckStreamsAreReported(t *testing.T) {
+	const streams = 20
+	w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerStreamJobsMax = 4 })
+	w.feed(every, 200)
+	w.append(area+"a", numbers(1, 101)) // fills half of the window, and keeps its passed record
+	for n := range streams {
+		w.append(area+"x"+strconv.Itoa(n), numbers(1, 6))
+	}
+	w.is(reading, "position=221 unread=41 unfinished=180 removed=0")
+	w.must(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: area + "x9"}, nil) // the last by name
+	for range 4 {
+		w.Advance(time.Second)
+		w.Settle()
+	}
+	w.is(reading, "position=221 unread=39 unfinished=180 removed=2")
+	w.logs(1, "records were removed")
+}
+
 // S-98
 func TestShareOfAStream(t *testing.T) {
 	for _, c := range []struct {
 		window, width uint32
 		windowBytes   int64
 		want          uint64
-	}{{0, 1, 64 << 20, 100}, {300, 1, 64 << 20, 30}, {300, 40, 64 << 20, 80}, {0, 1, 10_000, 4}} {
+	}{{2000, 1, 64 << 20, 100}, {300, 1, 64 << 20, 30}, {300, 40, 64 << 20, 80}, {0, 1, 10_000, 4}} {
 		w := inMemory(t, func(l *bounds.Limits) { l.StreamConsumerWindowBytesMax = c.windowBytes })
 		w.must(wire.TypeQueueConfigure,
 			&wire.QueueConfigureRequest{Route: jobs, GroupConcurrency: c.width, HasGroupConcurrency: true}, nil)
 		w.feed(every, c.window)
+		w.append(area+"first", numbers(1, 1000)) // fills half of the window
+		half := w.info().Unfinished
 		w.append(area+"x", numbers(1, 200))
-		equal(t, w.info().Unfinished, c.want)
-		equal(t, w.info().Lag, 200)
+		equal(t, w.info().Unfinished-half, c.want)
+		equal(t, w.info().Lag, 1200)
 	}
 }
 
@@ -103,7 +145,7 @@ func TestPassedStreamsAreLimited(t *testing.T) {
 	w.append(area+"x", numbers(1, 10))
 	w.append(area+"y", numbers(1, 30))
 	w.feed(every, smallShares)
-	w.is(windowFull, "position=26 unread=20 unfinished=20 removed=0")
+	w.is(windowFull, "position=15 unread=31 unfinished=9 removed=0")
 	w.passes("1 6 " + area + "x")
 	equal(t, len(strings.Fields(w.drain())), 40)
 
@@ -111,7 +153,7 @@ func TestPassedStreamsAreLimited(t *testing.T) {
 	w.Stream().Format = func() uint64 { return store.FirstFormatWithPassedStreams - 1 }
 	w.feed(every, smallShares)
 	w.append(area+"x", numbers(1, 30))
-	w.is(windowFull, "position=20 unread=10 unfinished=20 removed=0")
+	w.is(windowFull, "position=9 unread=21 unfinished=9 removed=0")
 }
 
 // S-98: passed streams that fill the window leave turns to the position.
@@ -137,7 +179,7 @@ func TestRemovedRecordsOfAPassedStreamAreCountedOnce(t *testing.T) {
 
 	w.append(area+"y", "a b") // the position stops at b
 	w.append(area+"x", "11 12 13")
-	w.Advance(102 * time.Second)
+	w.must(wire.TypeStreamDelete, &wire.StreamDeleteRequest{Route: area + "x"}, nil)
 	w.append(area+"x", "14")
 	w.hold()
 	equal(t, w.drain(), "a b")
