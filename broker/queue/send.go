@@ -283,10 +283,20 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 
 // publish makes the jobs visible, whose batch is durable. The step ends with announce.
 func (s sent) publish(f *family) {
+	s.dropReplaced(f)
+	s.publishStored()
+}
+
+// dropReplaced is the first half of publish. Sends that share a batch all do it first, or a new job would
+// wait for one that a later send has replaced, and lose its inherited position.
+func (s sent) dropReplaced(f *family) {
 	for _, x := range s.replaced {
 		f.jobs.DropReplaced(x.job)
 		x.publish(f)
 	}
+}
+
+func (s sent) publishStored() {
 	if s.last != nil {
 		s.last.Queue.Publish(s.FirstID, s.last, s.stored)
 	}

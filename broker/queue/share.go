@@ -160,7 +160,10 @@ func (s *Share) EndAttempt() {}
 func (s *Share) Publish() {
 	f := s.mailbox.Family
 	for _, p := range s.sends {
-		p.sent.publish(f)
+		p.sent.dropReplaced(f)
+	}
+	for _, p := range s.sends {
+		p.sent.publishStored()
 	}
 	s.completed.publish(f)
 	s.domain.metrics.SettledTotal.WithLabelValues(settlementLabels[wire.QueueOutcomeComplete]).Add(float64(len(s.completions)))

@@ -86,7 +86,10 @@ func (s *Staging) Publish() {
 	}
 	s.mailbox.Do(func() {
 		for _, sent := range s.sent {
-			sent.publish(s.mailbox.Family)
+			sent.dropReplaced(s.mailbox.Family)
+		}
+		for _, sent := range s.sent {
+			sent.publishStored()
 		}
 		s.mailbox.Family.announce()
 	})
