@@ -62,7 +62,7 @@ func diagnose(f *family, q *backlog.Queue) diagnosis {
 		}
 	}
 	for j := range q.OldestBlocked {
-		x.examineBlocked(j.Blocker(), x.since(j.DueMs))
+		x.examineBlocked(j.Blocker(), x.since(j.FirstDueMs()))
 	}
 	examined := 0
 	for g := range q.HeldGroups {
@@ -89,7 +89,7 @@ func (x *diagnosis) halt() (cause wire.QueueStallCause, halted bool) {
 // examineLane notes why the oldest job of a lane is not delivered. A missing worker and a closed gate
 // are both noted, because the job needs both fixed.
 func (x *diagnosis) examineLane(l *backlog.Lane, p domain.Payload) {
-	q, oldest := x.queue, oldestReady(l)
+	q, oldest := x.queue, l.Oldest()
 	waited := x.since(oldest.LastDueMs())
 	if waited < x.stallMs {
 		return
@@ -186,26 +186,16 @@ func (x *diagnosis) combined() *stalls {
 	return &all
 }
 
-// oldestReady returns the job of a lane that has been ready longest, among the next of each priority.
-func oldestReady(l *backlog.Lane) (oldest *backlog.Job) {
-	for j := range l.Heads {
-		if oldest == nil || j.LastDueMs() < oldest.LastDueMs() {
-			oldest = j
-		}
-	}
-	return oldest
-}
-
 // oldestAge returns how long a queue's oldest ready or blocked job has been due.
 func oldestAge(q *backlog.Queue, now time.Time) time.Duration {
 	dueMs := now.UnixMilli()
 	for p := range domain.Payloads {
 		if l := q.Lane(p); l != nil {
-			dueMs = min(dueMs, oldestReady(l).LastDueMs())
+			dueMs = min(dueMs, l.Oldest().LastDueMs())
 		}
 	}
 	for j := range q.OldestBlocked {
-		dueMs = min(dueMs, j.DueMs)
+		dueMs = min(dueMs, j.FirstDueMs())
 	}
 	return domain.Ms(now.UnixMilli() - dueMs)
 }

@@ -141,6 +141,45 @@ func TestBlockedJobsKeepTheirAgeThroughRetriesAndARestart(t *testing.T) {
 	equal(t, w.waits(), wire.QueueInfoReply{})
 }
 
+// A delayed job keeps the position of its id, so it can stand in front of jobs that were due long before.
+func TestOldReadyJobIsReportedWhereverItStands(t *testing.T) {
+	for name, arrange := range map[string]func(w world, s session){
+		"behind a delayed job": func(_ world, s session) { s.send(delayedBy(20_000, plain("late")[0]), plain("old")[0]) },
+		"after a job of its group": func(w world, s session) {
+			id := s.send(grouped("a1", "a2")...)
+			s.send(delayedBy(20_000, plain("late")[0]))
+			equal(w.t, s.beginForce(id).Result(nil), 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := inMemory(t, stallsSoon)
+			arrange(w, w.session())
+			w.Advance(stallTime + time.Second)
+			w.stalledBy("no_worker")
+			equal(t, w.waits().Oldest/1000, 21)
+		})
+	}
+}
+
+func TestBlockedJobThatIsReplacedAgainAndAgainIsReported(t *testing.T) {
+	for cause, first := range map[string]entry{"group": grouped("a1")[0], "unique_key": unique("a1", "k")} {
+		t.Run(cause, func(t *testing.T) {
+			w := inMemory(t, stallsSoon)
+			s := w.session()
+			s.send(first)
+			s.holdForAnHour("a1")
+			next := replacing("next", "k")
+			next.Group, next.HasGroup = first.Group, first.HasGroup
+			for range 3 {
+				s.send(next)
+				w.Advance(7 * time.Second)
+			}
+			w.stalledBy(cause)
+			equal(t, w.waits().Oldest/1000, 21)
+		})
+	}
+}
+
 func TestBusyWildcardWorkerCountsAsAWorker(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.session()

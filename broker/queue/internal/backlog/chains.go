@@ -24,7 +24,7 @@ type chain struct {
 
 	blocked int           // of a group
 	since   clock.Instant // when it last lost its first job, or began to block
-	held    *list.Element // in chains.held while it blocks a job
+	held    *list.Element // in chains.held while it blocks a job, or that job is being replaced
 
 	undelayedMs int64   // the latest JoinMs of a job without a delay
 	urgency     urgency // of a group
@@ -117,7 +117,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	q, x := j.Queue, j.Extras()
 	t := q.ownChains()
 	group, unique := chainOf(t.groups, x.Group), chainOf(t.unique, x.Unique)
-	if group.place(j, to, d) && group.held != nil {
+	if group.place(j, to, d) && group.held != nil && b.vacating == nil { // a replacement is no progress
 		group.since = b.Env.Clock.Now()
 		t.held.MoveToBack(group.held)
 	}
@@ -147,23 +147,30 @@ func (b *Backlog) changeInChain(j *Job, to State, d *rows.Details) {
 	t, was := j.Queue.chains, j.state
 	b.changeState(j, to, withLift(d, 0))
 	group := t.groups[j.Extras().Group]
-	if group != nil {
-		group.urgency.track(j, was)
+	if group == nil {
+		return
+	}
+	group.urgency.track(j, was)
+	if was == Blocked {
+		group.blocked--
+	}
+	if to == Blocked {
+		group.blocked++
 	}
 	switch {
-	case group == nil || (was == Blocked) == (to == Blocked):
-	case to == Blocked:
-		group.blocked++
-		if group.blocked == 1 {
-			group.since, group.held = b.Env.Clock.Now(), t.held.PushBack(group)
-		}
-	default:
-		group.blocked--
-		if group.blocked == 0 {
-			t.held.Remove(group.held)
-			group.held = nil
-		}
+	case group.blocked > 0 && group.held == nil:
+		group.since, group.held = b.Env.Clock.Now(), t.held.PushBack(group)
+	case group.blocked == 0 && group.held != nil && to != Completing && !group.awaitsSend():
+		t.held.Remove(group.held)
+		group.held = nil
 	}
+}
+
+// awaitsSend reports whether the chain's last job is still being stored. If that replaces the only
+// blocked job of a group, the group has been held all along.
+func (c *chain) awaitsSend() bool {
+	last := c.others.last()
+	return last != nil && last.state == Storing
 }
 
 // refreshFront follows one change of a chain. That can only affect the last job of its front and the
@@ -214,7 +221,7 @@ func (q *Queue) HeldGroups(yield func(HeldGroup) bool) {
 	}
 	for e := q.chains.held.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*chain)
-		if !yield(HeldGroup{c.name, c.head(), c.running.Len() + c.others.Len(), q.backlog.Env.Clock.Now().Sub(c.since)}) {
+		if c.blocked > 0 && !yield(HeldGroup{c.name, c.head(), c.running.Len() + c.others.Len(), q.backlog.Env.Clock.Now().Sub(c.since)}) {
 			return
 		}
 	}

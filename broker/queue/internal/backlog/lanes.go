@@ -2,12 +2,10 @@ package backlog
 
 import (
 	"cmp"
-	"math"
 
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 )
 
 // Lane has the ready jobs of one queue with one kind of payload, in the order of delivery (Q-07,
@@ -22,6 +20,7 @@ type Lane struct {
 	moved   *btree.BTreeG[*Job]   // all others; nil while there is none
 	members [masksPerQueue]member // in the rings of that kind, while it has a job and the queue is open
 	joined  uint64                // when, by Backlog.joins
+	ages    ages
 }
 
 func (j *Job) moved() bool { return j.Position != 0 || j.urgency() != 0 }
@@ -60,24 +59,6 @@ func (l *Lane) first() *Job {
 	return first
 }
 
-// Heads yields the next job of each priority. For priority 0 it may yield two.
-func (l *Lane) Heads(yield func(*Job) bool) {
-	if _, j, found := l.inPlace.Min(); found && !yield(j) || l.moved == nil {
-		return
-	}
-	for priority := int8(math.MaxInt8); ; {
-		var head *Job
-		l.moved.Ascend(&Job{Details: &rows.Details{Priority: priority}}, func(j *Job) bool {
-			head = j
-			return false
-		})
-		if head == nil || !yield(head) {
-			return
-		}
-		priority = int8(head.urgency() - 1)
-	}
-}
-
 // Lane returns the lane of a payload, or nil if it is empty.
 func (q *Queue) Lane(p domain.Payload) *Lane {
 	if p != domain.Inline {
@@ -108,6 +89,7 @@ func (q *Queue) addReady(j *Job) {
 	} else {
 		l.inPlace.Load(j.ID, j)
 	}
+	l.ages.add(j)
 	if l.Len() == 1 && q.Open() {
 		q.joinRings(p)
 	}
@@ -125,6 +107,7 @@ func (q *Queue) deleteReady(j *Job) {
 	} else {
 		l.inPlace.Delete(j.ID)
 	}
+	l.ages.delete(j)
 	if l.Len() == 0 && q.Open() {
 		l.leaveRings()
 	}

@@ -26,7 +26,9 @@ type HeldSlot struct {
 
 func (q *Queue) ownWaiting() *waiting {
 	if q.waiting == nil {
-		dueFirst := func(a, b *Job) bool { return cmp.Or(cmp.Compare(a.DueMs, b.DueMs), cmp.Compare(a.ID, b.ID)) < 0 }
+		dueFirst := func(a, b *Job) bool {
+			return cmp.Or(cmp.Compare(a.FirstDueMs(), b.FirstDueMs()), cmp.Compare(a.ID, b.ID)) < 0
+		}
 		q.waiting = &waiting{
 			inGroups: btree.NewBTreeGOptions(dueFirst, btree.Options{NoLocks: true}),
 			onKeys:   btree.NewBTreeGOptions(dueFirst, btree.Options{NoLocks: true}),
