@@ -35,7 +35,7 @@ vars:
     git grep --no-index --exclude-standard -l -f - -- '*_test.go' ':!tools/connect' | {{.PACKAGES_OF_FILES}}
   LONG_PARTS: >-
     long:histories long:store long:power-cuts long:scan long:kills long:vault long:streams long:spec-edits long:roaming
-    long:scale long:sdk:go long:sdks long:crosstalk long:realtime long:latency long:properties
+    long:scale long:jobs long:sdk:go long:sdks long:crosstalk long:realtime long:latency long:properties
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
 
 tasks:

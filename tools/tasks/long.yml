@@ -10,6 +10,7 @@ tasks:
       SEEDS: '{{.SEEDS}}'
       KILLS: '{{.KILLS}}'
       CRASHES: '{{.CRASHES}}'
+      WORKLOADS: '{{.WORKLOADS}}'
       EDITS: '{{.EDITS}}'
       SCHEDULES: '{{.SCHEDULES}}'
       REQUESTS: '{{.REQUESTS}}'
@@ -71,6 +72,13 @@ tasks:
     desc: Test queues, schedules, stream consumers and cron expressions at full size
     cmds:
       - '{{.GO_TEST_LONG}} -count 1 ./broker/queue ./broker/schedule ./broker/consumer ./internal/cron -full'
+
+  long:jobs:
+    desc: Check what users expect of job control in WORKLOADS random histories (default 5000) for each model
+    cmds:
+      - >-
+        {{.GO_TEST_LONG}} -count 1 ./broker/queue -workloads {{.WORKLOADS | default "5000"}}
+        -run '^Test(EveryJobRunsInItsTurn|OptionsMeanTheSameEverywhere|WhateverDoesNotMoveIsReported)$'
 
   long:sdk:go:
     desc: Run the Go SDK's randomized tests with SCHEDULES seeds each (default 10000)

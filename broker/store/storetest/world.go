@@ -72,6 +72,7 @@ type World struct {
 
 	domains     []store.Loader
 	attachments any
+	standby     any                           // the queues' mirror that the next lifetime takes over, or nil
 	commit      interface{ ServeTurn() bool } // without leases, so it takes no fence
 }
 
@@ -114,7 +115,14 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
 	}
+	previous := w.Clock
 	w.Clock, w.registry = clock.NewManual(wall), prometheus.NewRegistry()
+	standby, _ := w.standby.(*queue.Mirror)
+	if standby != nil { // whose deadlines are instants of the previous clock
+		w.Clock.Advance(previous.Now().Sub(0))
+		w.Clock.SetWall(wall)
+	}
+	w.standby = nil
 	w.Store = store.New(&w.Limits, w.Clock, metrics.NewStorage(w.registry), fail)
 	w.Store.Divide(max(w.options.Families, 1), w.options.Quotas)
 	w.Store.Log = cmp.Or(w.options.Log, w.Store.Log)
@@ -123,6 +131,7 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 	drawn := w.random.Uint32()
 	keys := kv.New(env, metrics.NewKV(w.registry), [32]byte{byte(drawn), byte(drawn >> 8), byte(drawn >> 16), byte(drawn >> 24)})
 	queues := queue.New(env, metrics.NewQueue(w.registry), [32]byte{byte(drawn)})
+	queues.TakeOver(func() *queue.Mirror { return standby })
 	streamMetrics := metrics.NewStream(w.registry)
 	streams := stream.New(env, streamMetrics, w.options.Retention, "auto")
 	streams.Lend = attachments.Lend
