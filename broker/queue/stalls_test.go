@@ -180,6 +180,16 @@ func TestBlockedJobThatIsReplacedAgainAndAgainIsReported(t *testing.T) {
 	}
 }
 
+func TestGroupStaysStuckWhenABlockedJobLeaves(t *testing.T) {
+	w := inMemory(t, stallsSoon)
+	s := w.session()
+	id := s.send(grouped("a1", "a2", "a3")...)
+	s.holdForAnHour("a1")
+	w.Advance(stallTime + time.Second)
+	equal(t, s.beginForce(id+1).Result(nil), 0)
+	w.stalledBy("group")
+}
+
 func TestBusyWildcardWorkerCountsAsAWorker(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.session()

@@ -79,8 +79,8 @@ func (c *chain) place(j *Job, to State, d *rows.Details) (headLeft bool) {
 	case to.Held():
 		c.running.add(j)
 	case to == Dead, to == Gone:
-		next := c.others.At(0)
-		return waited && (next == nil || aheadInChain(j, next))
+		next, behindRunning := c.others.At(0), c.running.Len() > 0 && j.token == 0
+		return waited && !behindRunning && (next == nil || aheadInChain(j, next))
 	case to == Storing && d.DelayMs > 0, to == Delayed && !j.requeued(d): // it is not due yet
 	case (to == Settling || to == Completing) && !ran && !waited: // it ends without ever holding up another
 	default:
