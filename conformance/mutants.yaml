@@ -3872,9 +3872,9 @@
   edits:
   - file: broker/queue/stalls.go
     find: |-
-      dueMs = min(dueMs, j.DueMs)
+      dueMs = min(dueMs, j.FirstDueMs())
     put: |-
-      if !fault("queue.blocked-jobs-have-no-age") { dueMs = min(dueMs, j.DueMs) }
+      if !fault("queue.blocked-jobs-have-no-age") { dueMs = min(dueMs, j.FirstDueMs()) }
 
 - id: queue.bucket-full-at-start
   side: broker
