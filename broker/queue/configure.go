@@ -137,7 +137,7 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	path := r.Clone().Path()
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		answer := func(call peer.Call) { s.Reply(call, domain.Encode(info(f, path))) }
+		answer := func(call peer.Call) { s.Reply(call, domain.Encode(info(f, path, s.Wants(wire.CapJobEndings)))) }
 		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && q.Changing() {
 			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
 		} else {
@@ -146,7 +146,8 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	})
 }
 
-func info(f *family, path string) *wire.QueueInfoReply {
+// info returns the reply to an INFO. Only a client with job_endings can decode the stalls.
+func info(f *family, path string, withStalls bool) *wire.QueueInfoReply {
 	q := f.jobs.Queue(path)
 	if q == nil {
 		return &wire.QueueInfoReply{Finished: f.records.Count(path)}
@@ -161,6 +162,8 @@ func info(f *family, path string) *wire.QueueInfoReply {
 		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
 		break
 	}
-	addStalls(reply, f, q)
+	if withStalls {
+		addStalls(reply, f, q)
+	}
 	return reply
 }
