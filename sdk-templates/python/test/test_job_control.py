@@ -129,8 +129,8 @@ async def test_only_a_completion_or_a_commit_carries_the_result(broker: dict[str
         for message in messages:
             with pytest.raises(ConfigError, match="queue_result_bytes_max"):
                 message.set_result(bytes(QUEUE_RESULT_BYTES_MAX + 1))
-            with pytest.raises(ConfigError, match="queue_progress_bytes_max"):
-                await message.progress("x" * (QUEUE_PROGRESS_BYTES_MAX + 1))
+            await message.progress("x" * (QUEUE_PROGRESS_BYTES_MAX + 1))
+            assert (await client.queue.get(queue, message.id)).progress == "x" * QUEUE_PROGRESS_BYTES_MAX
             message.set_result("done")
         await completed.complete()
         await committed.commit(Commit())
