@@ -43,6 +43,9 @@ func (m *stallModel) followWaits() {
 			stuck[g] = cmp.Or(m.stuck[g], m.now)
 		}
 	}
+	for _, j := range m.where(func(j *sentJob) bool { return !j.unfinished() && m.holdsSlot(j) }) {
+		delete(stuck, j.entry.Group) // no user sees when that slot is freed
+	}
 	m.waits, m.stuck = waits, stuck
 }
 

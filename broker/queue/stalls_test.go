@@ -170,8 +170,10 @@ func TestBlockedJobThatIsReplacedAgainAndAgainIsReported(t *testing.T) {
 			s.holdForAnHour("a1")
 			next := replacing("next", "k")
 			next.Group, next.HasGroup = first.Group, first.HasGroup
+			brief := unique("brief", "l") // which the same batch replaces
+			brief.Group, brief.HasGroup = first.Group, first.HasGroup
 			for range 3 {
-				s.send(next)
+				s.send(next, brief, delayedBy(hourMs, replacing("later", "l")))
 				w.Advance(7 * time.Second)
 			}
 			w.stalledBy(cause)

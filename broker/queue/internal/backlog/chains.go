@@ -166,11 +166,11 @@ func (b *Backlog) changeInChain(j *Job, to State, d *rows.Details) {
 	}
 }
 
-// awaitsSend reports whether the chain's last job is still being stored. If that replaces the only
-// blocked job of a group, the group has been held all along.
+// awaitsSend reports whether the chain's last job is still being stored, or replaced in the same batch.
+// If that batch replaces the only blocked job of a group, the group has been held all along.
 func (c *chain) awaitsSend() bool {
 	last := c.others.last()
-	return last != nil && last.state == Storing
+	return last != nil && (last.state == Storing || last.state == Completing)
 }
 
 // refreshFront follows one change of a chain. That can only affect the last job of its front and the
