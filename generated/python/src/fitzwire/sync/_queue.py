@@ -73,7 +73,7 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Stores the parts of a commit and completes the message, all or nothing. Returns the parts' results."""
         return self._loop.run(lambda: self._inner.commit(commit))
 
-    def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool = False) -> None:
+    def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool | None = False) -> None:
         """Ends this attempt as failed. The message is redelivered after the delay; zero selects the backoff.
 
         `undecodable` reports that this worker cannot decode the body: see `fitzwire.QueueMessage.retry`.

@@ -40,9 +40,11 @@ class Handle(Generic[C, T]):
 
 
 class QueueBase(Handle[C, T], Generic[C, T, R]):
-    def __init__(self, client: C, route: str, job: Kind[T], result: Kind[R] | None, reject_undecodable: bool) -> None:
+    def __init__(
+        self, client: C, route: str, job: Kind[T], result: Kind[R] | None, reject_undecodable: bool | None
+    ) -> None:
         super().__init__(client, route, job)
-        self._reject_undecodable = reject_undecodable
+        self._reject_undecodable = bool(reject_undecodable)
         self._result = None if result is None else Payload(result, route)
 
     def encode(self, value: T) -> bytes:
@@ -85,9 +87,9 @@ class QueueBase(Handle[C, T], Generic[C, T, R]):
 
 
 class StreamBase(Handle[C, T]):
-    def __init__(self, client: C, route: str, kind: Kind[T], *, reject_undecodable: bool = False) -> None:
+    def __init__(self, client: C, route: str, kind: Kind[T], *, reject_undecodable: bool | None = False) -> None:
         super().__init__(client, route, kind)
-        self._reject_undecodable = reject_undecodable
+        self._reject_undecodable = bool(reject_undecodable)
 
     def encode(self, value: T) -> bytes:
         """Returns a record's body, for a `StreamEntry` in a commit or in `append`."""

@@ -318,7 +318,9 @@ class QueueMessage:
             (self._job or self._reserved).check_open()
         return await (self._job or self._reserved).commit(commit)
 
-    async def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool = False) -> None:
+    async def retry(
+        self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool | None = False
+    ) -> None:
         """Ends this attempt as failed, and returns once that is durable.
 
         The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
@@ -330,6 +332,7 @@ class QueueMessage:
         if the broker lacks the capability job_endings.
         """
         delay = 0 if delay is None else delay
+        undecodable = False if undecodable is None else undecodable
         with naming(wire.QUEUE_SETTLE, self.route):
             check_type("reason", reason, str)
             check_type("undecodable", undecodable, bool)

@@ -56,12 +56,12 @@ class Queue(QueueBase[Client, T, R]):
 
     @overload
     def __init__(
-        self: Queue[J, None], client: Client, route: str, job: Kind[J], *, reject_undecodable: bool = False
+        self: Queue[J, None], client: Client, route: str, job: Kind[J], *, reject_undecodable: bool | None = False
     ) -> None: ...
 
     @overload
     def __init__(
-        self, client: Client, route: str, job: Kind[T], result: Kind[R], *, reject_undecodable: bool = False
+        self, client: Client, route: str, job: Kind[T], result: Kind[R], *, reject_undecodable: bool | None = False
     ) -> None: ...
 
     def __init__(
@@ -71,7 +71,7 @@ class Queue(QueueBase[Client, T, R]):
         job: Kind[Any],
         result: Kind[Any] | None = None,
         *,
-        reject_undecodable: bool = False,
+        reject_undecodable: bool | None = False,
     ) -> None:
         super().__init__(client, route, job, result, reject_undecodable)
 
