@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from typing import Final, TypeVar
 
 from .._base.clock import Seconds
-from .._base.operation import OneWay
+from .._base.operation import OneWay, needing
 from .._core.engine import Engine
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_number, size_of
@@ -32,7 +32,7 @@ WRITES: Final = {
     wire.KvVerb.REMOVE: replace(wire.KV_WRITE, name="kv.delete"),
 }
 # An older broker would ignore the holder, and make the key permanent.
-SET_HELD: Final = replace(WRITES[wire.KvVerb.PUT], needs=lambda _: Capability.ONE_REQUEST | Capability.KV_UPDATES)
+SET_HELD: Final = needing(WRITES[wire.KvVerb.PUT], Capability.KV_UPDATES)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
