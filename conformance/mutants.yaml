@@ -4508,6 +4508,26 @@
     put: |-
       if c.passed.save(batch, f.Number, c.queue.Path()); fault("consumer.forgets-passed-streams") { for path := range c.passed.byPath { batch.Delete(passedKey(f.Number, c.queue.Path(), path)) }; batch.Set(positionKey(f.Number, c.queue.Path()), encodeProgress(c.progress, 0)) }
 
+- id: consumer.small-window-unlimited
+  side: broker
+  breaks: [S-99]
+  what: exceeds a full queue by any number of jobs
+  killed_by: [STREAM-CONSUMER-SMALL-WINDOW]
+  edits:
+  - file: broker/consumer/admission.go
+    find: int64(len(jobs)) >= room)
+    put: int64(len(jobs)) >= room && !fault("consumer.small-window-unlimited"))
+
+- id: sdk.consume-without-watch
+  side: sdk
+  breaks: [S-97]
+  what: never notices that its stream consumer is gone
+  killed_by: [STREAM-SDK-CONSUME-WATCH]
+  edits:
+  - file: generated/go/fitz/queue_stream_watch.go
+    find: if !k.ended {
+    put: if !k.ended && !fault("sdk.consume-without-watch") {
+
 - id: consumer.revives-deleted
   side: broker
   breaks: [S-96]

@@ -679,7 +679,7 @@ clauses:
   S-94: {proof: [{scenario: stream/STREAM-CONSUMERS}, {test: broker/consumer TestWindowCountsUnfinishedJobs}, {test: broker/consumer TestWindowCountsBytes}, {test: broker/consumer TestFullQueueStopsAConsumer}, {test: broker/consumer TestFullDiskStopsAConsumer}, {test: broker/consumer TestCorruptRecordStopsAConsumer}, {test: broker/consumer TestRemovedRecordsAreCounted}, {test: broker/consumer TestRemovedRecordsOfOtherRoutesAreNoCertainLoss}]}
   S-96: {proof: [{scenario: stream/STREAM-CONSUMER-WATCH}, {test: broker/consumer TestWatchEndsWhenTheDeletionIsDurable}, {test: broker/consumer TestWatchCreatesTheConsumerInOtherData}]}
   S-98: {proof: [{scenario: stream/STREAM-CONSUMER-PASSING}, {test: broker/consumer TestFailingStreamIsPassed}, {test: broker/consumer TestEachRecordMakesOneJobAcrossPowerCuts}, {test: broker/consumer TestPassedStreamsAreLimited}, {test: broker/consumer TestRemovedRecordsOfAPassedStreamAreCountedOnce}, {test: broker/consumer TestSeekKeepsPassedRecords}, {test: broker/consumer TestCorruptRecordStopsOnlyItsPassedStream}]}
-  S-99: {proof: [{scenario: stream/STREAM-CONSUMER-PASSING}, {test: broker/consumer TestFullQuotaLeavesASmallWindow}, {test: broker/consumer TestFullQueueLeavesASmallWindow}, {test: broker/consumer TestDeadLettersFillTheSmallWindow}]}
+  S-99: {proof: [{scenario: stream/STREAM-CONSUMER-PASSING}, {scenario: stream/STREAM-CONSUMER-SMALL-WINDOW}, {test: broker/consumer TestFullQuotaLeavesASmallWindow}, {test: broker/consumer TestFullQueueLeavesASmallWindow}, {test: broker/consumer TestDeadLettersFillTheSmallWindow}]}
   S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: client/CONTROL-OLD-BROKER}]}
   S-97: {proof: [{scenario: stream/STREAM-SDK-CONSUME-WATCH}]}
   # stream.md
