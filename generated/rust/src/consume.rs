@@ -17,7 +17,7 @@ use crate::generated::methods::{
 use crate::generated::names::operation;
 use crate::generated::routes;
 use crate::queue::client::QueueClient;
-use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler, erased};
+use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler, erased, start_consumer};
 use crate::stream::client::StreamClient;
 
 /// The options of [`StreamClient::consume`].
@@ -113,7 +113,7 @@ impl StreamClient {
         }
         let watch = Box::pin(watch(self.clone(), queue.to_owned(), selector.to_owned(), options.create));
         let queues = QueueClient(Arc::clone(&self.0));
-        queues.start_consumer(queue, erased(handler), options.consume.attachments(true), Some(watch)).await
+        start_consumer(&queues, queue, erased(handler), options.consume.attachments(true), Some(watch)).await
     }
 }
 

@@ -150,51 +150,51 @@ impl QueueClient {
     where
         F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        self.start_consumer(selector.as_ref(), erased(handler), options, None).await
+        start_consumer(self, selector.as_ref(), erased(handler), options, None).await
     }
+}
 
-    /// As [`consume`](Self::consume), with a watch over the source of the queue's jobs.
-    pub(crate) async fn start_consumer(
-        &self,
-        selector: &str,
-        handler: Arc<Handler>,
-        options: ConsumeOptions,
-        watch: Option<SourceWatch>,
-    ) -> Result<QueueConsumer, Error> {
-        let (engine, (sender, events)) = (self.0.engine(), mpsc::unbounded_channel());
-        let consumer = Arc::new(Consumer {
-            selector: selector.to_owned(),
-            options,
-            events: sender,
-            log: Log::new(engine.clock(), &engine.owner),
-            watchdog: Watchdog::default(),
-            stopped: Once::new(),
-            closed: Once::new(),
-            done: Once::new(),
-        });
-        engine.state::<Consumers>().add(&consumer); // already, because a recall can overtake the first reply
-        let first = async {
-            consumer.options.check(&consumer.selector)?;
-            let ConsumeOptions { concurrency, prefetch, .. } = consumer.options;
-            let request = consumer.request((concurrency + prefetch) as usize, 0);
-            loop {
-                let session = engine.ready(0, Duration::ZERO).await?;
-                let busy = session.busy(Work::Handover);
-                match background(take(&session, &request)).await {
-                    Err(error) if error.is_unsent() => {}
-                    taken => return Ok::<_, Error>((busy, taken?)),
-                }
+/// As [`QueueClient::consume`], with a watch over the source of the queue's jobs.
+pub(crate) async fn start_consumer(
+    client: &QueueClient,
+    selector: &str,
+    handler: Arc<Handler>,
+    options: ConsumeOptions,
+    watch: Option<SourceWatch>,
+) -> Result<QueueConsumer, Error> {
+    let (engine, (sender, events)) = (client.0.engine(), mpsc::unbounded_channel());
+    let consumer = Arc::new(Consumer {
+        selector: selector.to_owned(),
+        options,
+        events: sender,
+        log: Log::new(engine.clock(), &engine.owner),
+        watchdog: Watchdog::default(),
+        stopped: Once::new(),
+        closed: Once::new(),
+        done: Once::new(),
+    });
+    engine.state::<Consumers>().add(&consumer); // already, because a recall can overtake the first reply
+    let first = async {
+        consumer.options.check(&consumer.selector)?;
+        let ConsumeOptions { concurrency, prefetch, .. } = consumer.options;
+        let request = consumer.request((concurrency + prefetch) as usize, 0);
+        loop {
+            let session = engine.ready(0, Duration::ZERO).await?;
+            let busy = session.busy(Work::Handover);
+            match background(take(&session, &request)).await {
+                Err(error) if error.is_unsent() => {}
+                taken => return Ok::<_, Error>((busy, taken?)),
             }
-        };
-        let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
-        let receive = Receive::new((Arc::clone(&consumer), events), self, handler, busy, first, watch);
-        let ending = Arc::clone(&consumer);
-        engine.spawn(background(receive.run()), move || {
-            ending.stopped.set(Err(closed()));
-            ending.done.set(Ok(()));
-        });
-        Ok(QueueConsumer(consumer))
-    }
+        }
+    };
+    let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
+    let receive = Receive::new((Arc::clone(&consumer), events), client, handler, busy, first, watch);
+    let ending = Arc::clone(&consumer);
+    engine.spawn(background(receive.run()), move || {
+        ending.stopped.set(Err(closed()));
+        ending.done.set(Ok(()));
+    });
+    Ok(QueueConsumer(consumer))
 }
 
 pub(crate) type Handler =
