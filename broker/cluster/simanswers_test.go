@@ -42,7 +42,7 @@ func TestWaitAndRecallWorkThroughFailoversAndFollowers(t *testing.T) {
 		<-started
 		w.must(sender.Cancel(background, orderQueue, id, &fitz.QueueCancelOptions{Force: true}))
 		w.must(<-answer)
-		if e, ok := errors.AsType[*fitz.Error](<-cause); !ok || e.Message != "the job was cancelled" {
+		if e, ok := errors.AsType[*fitz.Error](<-cause); !ok || e.Text != "the job was cancelled" {
 			w.Errorf("the handler was cancelled by %v, and not by the push", e)
 		}
 		w.must(k.Drain(background))

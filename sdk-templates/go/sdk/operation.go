@@ -107,6 +107,8 @@ func Convert[From, To any](items []From, convert func(From) To) []To {
 }
 
 // setRest sets the wait of a long poll in its unit, rounded up, and to no less than least.
+//
+//lint:ignore U1000 The generated operations use it.
 func setRest[T Number](field *T, wait time.Duration, unitMs int, least T) {
 	unit := time.Duration(unitMs) * time.Millisecond
 	*field = max(T((wait+unit-1)/unit), least)
