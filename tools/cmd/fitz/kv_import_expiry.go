@@ -18,10 +18,10 @@ type importedExpiry struct {
 	ttl  time.Duration // negative for a key that is gone
 }
 
-// expiryMembers has a reader for each plain name under which programs write an expiry.
+// expiryMembers has a reader for each plain name under which other programs write an expiry.
 var expiryMembers = func() map[string]func(*importedExpiry, json.RawMessage) error {
 	members := map[string]func(*importedExpiry, json.RawMessage) error{}
-	for name := range strings.FieldsSeq("expiresat expireat expiredat expireson expires expire expiry expiration expiretime " +
+	for name := range strings.FieldsSeq("expireat expiredat expireson expires expire expiry expiration expiretime " +
 		"expirytime expirationtime expirydate expirationdate exp exat pxat pexpireat expiresatms expireatms") {
 		members[name] = (*importedExpiry).readTime
 	}
@@ -56,6 +56,9 @@ func scalar(value json.RawMessage) (text string) {
 var errTwoExpiries = errors.New("an earlier member gives another expiry")
 
 const longestTTL = bounds.KVTTLMsMax * time.Millisecond
+
+// UnmarshalJSON reads the member expires_at.
+func (e *importedExpiry) UnmarshalJSON(value []byte) error { return e.readTime(value) }
 
 func (e *importedExpiry) readTime(value json.RawMessage) error {
 	at, err := parseExpiryTime(scalar(value))

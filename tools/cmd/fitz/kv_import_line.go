@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,8 +29,17 @@ type member struct {
 	value json.RawMessage
 }
 
-// plainName is the same for expires_at, expiresAt and Expires-At.
-func (m member) plainName() string { return strings.ToLower(separators.Replace(m.name)) }
+// plainName is the same for expires_at, expiresAt and Expires-At: the name in an export if there is
+// one, and otherwise lower case without separators.
+func (m member) plainName() string {
+	name := strings.ToLower(separators.Replace(m.name))
+	return cmp.Or(namesInExports[name], name)
+}
+
+var namesInExports = map[string]string{
+	"keybase64": "key_base64", "valuebase64": "value_base64", "expiresat": "expires_at",
+	"attachmentbytes": "attachment_bytes", "attachmentfile": "attachment_file",
+}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
@@ -67,8 +77,8 @@ func parseExported(number int, text string) (x exported, err error) {
 		expiry             importedExpiry
 	)
 	targets := map[string]any{
-		"key": &keyText, "value": &valueText, "keybase64": &keyData, "valuebase64": &valueData,
-		"attachmentbytes": &fileBytes, "attachmentfile": &x.file,
+		"key": &keyText, "value": &valueText, "key_base64": &keyData, "value_base64": &valueData,
+		"expires_at": &expiry, "attachment_bytes": &fileBytes, "attachment_file": &x.file,
 		"route": new(json.RawMessage), "version": new(json.RawMessage), // which get and ls print
 	}
 	for _, m := range members {
