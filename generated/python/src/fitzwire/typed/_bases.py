@@ -41,7 +41,12 @@ class Handle(Generic[C, T]):
 
 class QueueBase(Handle[C, T], Generic[C, T, R]):
     def __init__(
-        self, client: C, route: str, job: Kind[T], result: Kind[R] | None, reject_undecodable: bool | None
+        self,
+        client: C,
+        route: str,
+        job: Kind[T],
+        result: Kind[R] | None = None,
+        reject_undecodable: bool | None = False,
     ) -> None:
         super().__init__(client, route, job)
         self._reject_undecodable = bool(reject_undecodable)
