@@ -1,5 +1,6 @@
 # Recorded signatures that are written differently today, although no program can notice: for example, a compiler
-# prints a type in another way. An entry cannot excuse a name that is gone.
+# prints a type in another way. Also the samples whose recorded result was wrong, which the changelog must name.
+# An entry cannot excuse a name that is gone.
 #
 #   - why: the reason that no program breaks
 #     surface: go, typescript, python, rust, dotnet or programs
@@ -41,3 +42,8 @@
   name: Lease.__aenter__
   recorded: "async (self) -> Lease"
   current: "async (self) -> Self"
+- why: "a correction: a token that contained # was cut there, so its first part was admitted"
+  surface: programs
+  name: 'admin tokens file "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn admin all 0123456789abcdef#comment"'
+  recorded: 'admits ["0123456789abcdef: nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn, admin, family 0"]'
+  current: "file:1: the token contains characters other than letters, digits and -._~+/="
