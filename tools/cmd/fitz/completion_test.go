@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,11 +32,14 @@ func names(grammar reflect.Type) (commands, flags []string) {
 			continue
 		}
 		if _, argument := field.Tag.Lookup("arg"); !argument && field.Tag != "" {
-			flags = append(flags, "--"+cmp.Or(field.Tag.Get("name"), strings.ToLower(field.Name)))
+			dashed := wordStart.ReplaceAllString(field.Name, "$1-$2") // as kong names a flag
+			flags = append(flags, "--"+cmp.Or(field.Tag.Get("name"), strings.ToLower(dashed)))
 		}
 	}
 	return commands, flags
 }
+
+var wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
 
 // Every flag and command is in each completion script and in the manual.
 func TestEveryFlagIsCompletedAndDescribed(t *testing.T) {

@@ -132,7 +132,11 @@ func TestHoldReportsAKeyThatAnotherClientWrote(t *testing.T) {
 			p.signal(unix.SIGTERM)
 		}
 		p.expectExit(exitLost)
-		if got := p.errors(); !strings.HasPrefix(got, "fitz: lost kv://r/a/k leader: ") {
+		got := p.errors()
+		if warning, rest, _ := strings.Cut(got, "\n"); strings.Contains(warning, "WARN key is permanent") {
+			got = rest // the push may or may not arrive before the loss is noticed
+		}
+		if !strings.HasPrefix(got, "fitz: lost kv://r/a/k leader: ") {
 			t.Errorf("stderr %q", got)
 		}
 		s.steps(step{line: "kv get kv://r/a/k leader", out: "other\n"})

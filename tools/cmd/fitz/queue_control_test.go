@@ -226,16 +226,16 @@ func TestHeldSlotsAreShownAndFreed(t *testing.T) {
 	s.ok("queue send queue://r/a/k --lines --group g", "a\nb\n")
 	s.hold()
 	s.ok("queue cancel queue://r/a/k 1 --force", "")
-	for line, want := range map[string]string{"queue info queue://r/a/k": "job 1, cancelled for ", "queue ls": "1 held slot"} {
+	for line, want := range map[string]string{"queue info queue://r/a/k": "job 1, cancelled for ", "queue ls @": "1 held slot"} {
 		if out := s.ok(line, ""); !strings.Contains(out, want) {
 			t.Errorf("%s: %s", line, out)
 		}
 	}
 	s.ok("queue cancel queue://r/a/k 1 --free-slot", "")
 	s.hold()
-	s.ok("queue purge queue://r/a/k --yes", "")
-	s.steps(step{line: "queue purge queue://r/a/k --free-slots --finished", code: exitUsage, message: "cannot be combined"})
-	s.ok("queue purge queue://r/a/k --free-slots --yes", "")
+	s.ok("queue purge @ queue://r/a/k --yes", "")
+	s.steps(step{line: "queue purge @ queue://r/a/k --free-slots --finished", code: exitUsage, message: "cannot be combined"})
+	s.ok("queue purge @ queue://r/a/k --free-slots --yes", "")
 	s.ok("queue send queue://r/a/k c --group g", "")
 	s.hold()
 }
