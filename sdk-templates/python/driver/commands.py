@@ -67,7 +67,7 @@ ARGUMENTS = set(
     connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
     reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
     read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
-    offset entries follow from types except_types type_prefix cron single
+    offset entries follow from types except_types type_prefix cron single undecodable
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
     number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
