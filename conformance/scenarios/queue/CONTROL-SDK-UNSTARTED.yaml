@@ -9,7 +9,7 @@ needs: [queue]
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - connect: c1
-  - {peer: p, capabilities: [lifecycle, job_control]}
+  - {peer: p, capabilities: [lifecycle, transfer, job_control]}
   - {do: queue.configure, on: p, args: {route: $R, rate: 4, rate_period: 3600000, burst: 4}}
   - {do: queue.enqueue_batch, on: p, args: {route: $R, entries: {$list: {times: 6, var: i, value: {body: x}}}}, save: {m1: first_id}}
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R, prefetch: 3}}
