@@ -361,7 +361,8 @@ def test_a_finished_task_is_not_run_again_and_its_result_expires(
     call = JsonCodec(Call).decode(message.body)
     Worker(backend).handle(call, message)
     entry = backend.states.get_entry(call.key)
-    assert timedelta(hours=23) < entry.expires_at - datetime.now(UTC) <= timedelta(days=1)
+    longest = timedelta(days=1, milliseconds=1)  # the broker rounds an expiry up to milliseconds
+    assert timedelta(hours=23) < entry.expires_at - datetime.now(UTC) <= longest
     Worker(backend).handle(call, message)  # as a second worker does that has reserved the job meanwhile
     assert backend.states.get_entry(call.key) == entry
 
