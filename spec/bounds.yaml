@@ -680,8 +680,8 @@ bounds:
      because: "A storage engine lookup costs almost as much as the rest of a GET."}
   storage_memtable_bytes:
     {default: 33554432, unit: "bytes", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none, least: 65536,
-     beyond: "written to a table file",
-     because: "Startup replays up to four memtables from the log."}
+     beyond: "written to table files; if the previous memtable is still being written, writes wait",
+     because: "It also limits each of the two log files, which startup replays."}
   storage_open_files_max:
     {default: 256, unit: "file descriptors", scope: "broker with a data directory", chosen_by: local, reaction: evict,
      beyond: "files are reopened; reserved in addition to descriptors_reserved",

@@ -647,12 +647,12 @@ clauses:
   H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
-  ST-02: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
+  ST-02: {proof: [{scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/store/overlay TestTornAndReorderedSectorsLeaveAPrefix}, {test: broker/cmd/fitzd TestKilled}]}
   ST-03: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/store TestBufferedChangesAreFlushedInTime}, {test: broker/cmd/fitzd TestKilled}]}
   ST-04: {proof: [{scenario: storage/STORAGE-PIPELINE}, {test: broker/store TestLinearizable}, {test: broker/kv TestBeginWaitsForTheCommit}]}
   ST-05: {proof: [{test: broker/cmd/fitzd TestFailingDisk}]}
   ST-06: {proof: [{scenario: storage/STORAGE-FULL}, {test: broker/store TestReserve}, {test: broker/store TestRemovalsLeaveTheReserve}, {test: broker/cmd/fitzd TestDiskFillsAndRecovers}]}
-  ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store TestOtherVersion}]}
+  ST-07: {proof: [{test: broker/cmd/fitzd TestOneOwner}, {test: broker/store TestFlippedBit}, {test: broker/store TestMissingFile}, {test: broker/store/overlay TestCorruptRecordInTheMiddleIsNeverTakenForTheEnd}, {test: broker/store TestOtherVersion}]}
   ST-08: {proof: [{scenario: storage/STORAGE-MEMORY}, {test: broker/store TestModelInMemory}, {test: broker/cmd/fitzd TestNoWritableDirectory}, {test: broker/config TestStorageSettings}]}
   ST-09: {proof: [{test: broker/store TestLayoutsArePinned}, {test: broker/store TestEveryTableBelongsToAFormat}, {test: broker/store TestPowerCutDuringMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}
   ST-10: {proof: [{test: broker/store TestPowerCutDuringMigration}, {test: broker/store TestMigrationTouchesOnlyWhatChanges}, {test: broker/store TestMigrationResumesWhenThereIsRoom}, {test: broker/store TestCheckPreviewsTheMigration}, {test: broker/cmd/fitzd TestKilledDuringMigration}]}

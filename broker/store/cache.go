@@ -49,11 +49,8 @@ func cacheable(key []byte) bool {
 	return len(key) > nameOffset && (Table(key[0]) == KVRows || Table(key[0]) == KVPairs)
 }
 
-// routeOf returns what all keys of the route of a key begin with.
-func routeOf(key []byte) []byte { return key[:nameOffset+bytes.IndexByte(key[nameOffset:], 0)+1] }
-
 func (c *cache) hashes(key []byte) (hash, route uint64) {
-	return maphash.Bytes(c.seed, key), maphash.Bytes(c.seed, routeOf(key))
+	return maphash.Bytes(c.seed, key), maphash.Bytes(c.seed, RouteOf(key))
 }
 
 // get returns the value that a key has for a reader that sees that write.
@@ -122,7 +119,7 @@ func (c *cache) forget(op Op, write uint64) {
 	case op.Verb != DeleteRange:
 		c.remove(hash)
 		*c.touched.of(hash) = write
-	case bytes.HasPrefix(op.Value, routeOf(op.Key)):
+	case bytes.HasPrefix(op.Value, RouteOf(op.Key)):
 		*c.cleared.of(route) = write
 	default: // it reaches into other routes
 		for i := range c.cleared {

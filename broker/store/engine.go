@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -169,6 +170,15 @@ func (t Table) At(family uint32, name string, n uint64) []byte {
 func (t Table) End(family uint32, name string) []byte {
 	key := t.Key(family, name, nil)
 	key[len(key)-1]++
+	return key
+}
+
+// RouteOf returns the prefix that a key shares with the others of its table, family and name. For a key of another form
+// it returns the whole key. Keys with different routes have the order of those.
+func RouteOf(key []byte) []byte {
+	if end := bytes.IndexByte(key[min(nameOffset, len(key)):], 0); end >= 0 {
+		return key[:nameOffset+end+1]
+	}
 	return key
 }
 

@@ -39,6 +39,7 @@ func Formats() History {
 		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
 		{Adds: []Table{FamilyStates}, LeadsPrevious: true},                                                                   // 9, in which two families may have the same message id
 		{LeadsPrevious: true}, // 10, which appends fields to KVHolds, QueueMessages, QueueRecords and ScheduleOptions, and has passed streams in StreamConsumers
+		{LeadsPrevious: true}, // 11, whose latest writes are in the logs of package overlay
 	}
 }
 
@@ -73,6 +74,9 @@ const FirstFormatWithJobEndings = 10
 // FirstFormatWithPassedStreams is the first format in which a stream consumer has offsets for single
 // streams.
 const FirstFormatWithPassedStreams = 10
+
+// FirstFormatWithOverlay is the first format whose directories have the logs of package overlay.
+const FirstFormatWithOverlay = 11
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

@@ -160,6 +160,9 @@ func TestSalvageOfAnOverwrittenKey(t *testing.T) {
 	await(t, "the compaction", func() bool { return unmerged.Load() != nil })
 	for keepOlder, want := range map[bool]string{false: "", true: string(older)} {
 		files := clone(unmerged.Load(), 100)
+		for _, name := range logs(contents(files)) { // the start is about to remove it, and it has the newer value too
+			_ = files.Remove(name)
+		}
 		flipIn(t, files, ".sst", newer)
 		got, lost := salvaged(t, files, keepOlder)
 		if value := got[string(keyOf(1))]; value != want || !strings.Contains(lost, "may have changed") {

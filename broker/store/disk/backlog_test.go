@@ -40,7 +40,7 @@ func TestBacklogFitsTheFreeSpace(t *testing.T) {
 		var err error
 		for n := uint64(0); n < sublevelsMax-2 && err == nil; n++ {
 			if err = e.Apply([]store.Batch{{body(1, n), body(2, n)}}, true); err == nil {
-				err = e.db.Flush()
+				<-e.writeOut()
 			}
 		}
 		written <- err

@@ -81,6 +81,7 @@ const parkedPatience = 250 * time.Millisecond
 // every later one. So it is abandoned when Pebble has done nothing between two looks. Pebble reports a failure as a background error
 // too, which is where it is handled.
 func (e *engine) compact(ctx context.Context, r keyRange) {
+	e.deferral.end()
 	ctx, abandon := context.WithCancel(ctx)
 	defer abandon()
 	returned := make(chan error, 1)

@@ -72,6 +72,7 @@ func TestSpaceComesBackBesideAParkedCompaction(t *testing.T) {
 					check(e.Apply([]store.Batch{{body(family, n)}}, false))
 				}
 			}
+			<-e.writeOut()
 			check(e.db.Compact(ctx, []byte{0}, []byte{0xff}, false))
 			check(e.Close())
 			corruptBody(o.FS, body(corrupt, bodies/2).Value)
@@ -84,7 +85,7 @@ func TestSpaceComesBackBesideAParkedCompaction(t *testing.T) {
 					batch.DeleteSized(body(family, n).Key, bodyBytes)
 				}
 				check(e.Apply([]store.Batch{batch}, false))
-				check(e.db.Flush())
+				<-e.writeOut()
 			}
 			deleteHalf(corrupt)
 			for e.watch.parked.Load() == 0 {

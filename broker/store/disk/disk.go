@@ -1,13 +1,11 @@
 // Package disk is the engine of the store for a directory, on Pebble. Only the broker programs import it.
 //
 //	DIR/VERSION       the format, and how many writes were flushed (witness.go)
-//	DIR/db/           the files of Pebble
+//	DIR/db/           the files of Pebble, and the logs of the overlay above it (tables.go)
 //	DIR/attachments/  large bodies and attachments, in files of their own (attachments.go) or in packs (packs.go)
 package disk
 
 import (
-	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -18,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/internal/poison"
+	"github.com/fitzwire/fitz/broker/store/overlay"
 )
 
 // Range deletions make reads slow while they are in the memtable, and deleted data takes space until they have left it. So it is written
@@ -34,9 +32,10 @@ const manifestRoom = 3
 
 // engine implements store.Engine.
 type engine struct {
-	source
+	store.Source
 	Options
 	db            *pebble.DB
+	overlay       *overlay.Overlay // nil if Pebble logs the writes
 	lock          *pebble.Lock
 	witness       *witness
 	attachments   attachments
@@ -59,6 +58,7 @@ type engine struct {
 
 	meter    meter
 	shrinker shrinker
+	deferral deferral
 
 	aio      aio
 	shared   atomic.Bool // the last write has several changes
@@ -75,12 +75,14 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 		e.awaitCompactions()
 	}
 	wasteful := e.meter.count(batches) // first, because a large batch closes its own memtable
-	b := e.db.NewBatch()
 	e.writes++
 	e.shared.Store(len(batches) > 1)
-	err := errors.Join(b.Merge(tallyKey, tally{1, e.writes}.encode(), nil), e.add(b, batches))
-	if err == nil {
-		err = e.commit(b, flush)
+	var err error
+	if e.overlay != nil && e.format >= store.FirstFormatWithOverlay {
+		e.deferral.noteWrite()
+		err = e.overlay.Apply(e.writes, batches, flush)
+	} else {
+		err = e.applyDirectly(batches, flush)
 	}
 	e.noteDeletes(batches)
 	if err == nil && wasteful {
@@ -88,6 +90,19 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 	}
 	if err == nil && flush && e.witness != nil {
 		err = e.withSpace(func() error { return e.witness.write(e.format, e.writes) })
+	}
+	return err
+}
+
+// applyDirectly passes a write to Pebble, where the program of an older format finds it too.
+func (e *engine) applyDirectly(batches []store.Batch, flush bool) error {
+	b, logged := e.db.NewBatch(), e.overlay == nil
+	err := errors.Join(b.Merge(tallyKey, tally{1, e.writes}.encode(), nil), e.add(b, batches))
+	if err == nil {
+		err = commit(b, &pebble.WriteOptions{Sync: flush && logged})
+	}
+	if err == nil && !logged { // the first write of a migration, which only a table file makes durable
+		err = e.db.Flush()
 	}
 	if err == nil && e.ranges >= rangesMax {
 		e.ranges = 0
@@ -99,26 +114,29 @@ func (e *engine) Apply(batches []store.Batch, flush bool) error {
 // add appends the operations of the batches to b.
 func (e *engine) add(b *pebble.Batch, batches []store.Batch) (err error) {
 	for _, op := range inKeyOrder(batches) {
-		switch op.Verb {
-		case store.Set:
-			err = errors.Join(err, b.Set(op.Key, op.Value, nil))
-		case store.Delete:
-			if op.Frees > 0 {
-				err = errors.Join(err, b.DeleteSized(op.Key, op.Frees, nil))
-			} else {
-				err = errors.Join(err, b.Delete(op.Key, nil))
-			}
-		case store.DeleteRange:
+		if op.Verb == store.DeleteRange {
 			e.ranges++
-			err = errors.Join(err, b.DeleteRange(op.Key, op.Value, nil))
 		}
+		err = errors.Join(err, addOp(b, op))
 	}
 	return err
 }
 
-func (e *engine) commit(b *pebble.Batch, flush bool) (err error) {
+func addOp(b *pebble.Batch, op *store.Op) error {
+	switch {
+	case op.Verb == store.Set:
+		return b.Set(op.Key, op.Value, nil)
+	case op.Verb == store.DeleteRange:
+		return b.DeleteRange(op.Key, op.Value, nil)
+	case op.Frees > 0:
+		return b.DeleteSized(op.Key, op.Frees, nil)
+	}
+	return b.Delete(op.Key, nil)
+}
+
+func commit(b *pebble.Batch, options *pebble.WriteOptions) (err error) {
 	defer recovered(&err)
-	return errors.Join(b.Commit(&pebble.WriteOptions{Sync: flush}), b.Close())
+	return errors.Join(b.Commit(options), b.Close())
 }
 
 // flushAsync flushes a log of the machine without a waiting thread, where the system can. Any other file system must see its flushes.
@@ -143,7 +161,12 @@ func recovered(err *error) {
 	}
 }
 
-func (e *engine) Snapshot() store.Source { return source{e.db.NewSnapshot()} }
+func (e *engine) Snapshot() store.Source {
+	if e.overlay != nil {
+		return e.overlay.Snapshot()
+	}
+	return tables{e}.Snapshot()
+}
 
 func (e *engine) Reclaim() {
 	if !e.reclaiming.TryLock() {
@@ -151,17 +174,16 @@ func (e *engine) Reclaim() {
 	}
 	e.reclaim = time.AfterFunc(reclaimDelay, func() {
 		defer e.reclaiming.Unlock()
-		if _, err := e.db.AsyncFlush(); err != nil {
-			e.Fail(err)
-		}
+		e.writeOut()
 	})
 }
 
 // Rest polls, because the events of Pebble come before its work has ended.
 func (e *engine) Rest() bool {
+	draining := e.deferral.end() || e.overlay != nil && e.overlay.Draining() // first, because a compaction may follow
 	m := e.db.Metrics()
 	stuck := e.space.sinceCompactionFailed() < 2*compactionPause
-	busy := m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > e.watch.parked.Load() && !stuck
+	busy := draining || m.Flush.NumInProgress > 0 || m.Compact.NumInProgress > e.watch.parked.Load() && !stuck
 	if busy {
 		time.Sleep(restTime)
 	}
@@ -180,6 +202,10 @@ func (e *engine) Stats() store.Stats {
 		Kind: "local", Bytes: m.DiskSpaceUsage(), Files: uint64(m.Total().TablesCount + m.WAL.Files), Stalls: e.stalls.Load(),
 		FlushBlocking: e.blocking.Load(), ReadOnly: e.readOnly,
 	}
+	if e.overlay != nil {
+		files, bytes := e.overlay.LogUsage()
+		stats.Files, stats.Bytes = uint64(m.Total().TablesCount)+files, stats.Bytes-m.WAL.PhysicalSize+bytes
+	}
 	e.stats.Store(&stats)
 	return stats
 }
@@ -192,47 +218,15 @@ func (e *engine) Close() (err error) {
 		e.reclaiming.Lock()
 	}
 	e.shrinker.close()
+	if e.overlay != nil {
+		err = e.overlay.Close()
+	}
 	e.aio.close()
 	if e.db != nil {
-		err = e.db.Close()
+		err = errors.Join(err, e.db.Close())
 	}
 	if e.witness != nil {
 		err = errors.Join(err, e.witness.Sync(), e.witness.Close())
 	}
 	return errors.Join(err, e.attachments.close(), e.lock.Close())
-}
-
-// source implements store.Source.
-type source struct{ pebble.Reader }
-
-func (s source) Get(key []byte) ([]byte, bool, error) {
-	value, closer, err := s.Reader.Get(key)
-	if errors.Is(err, pebble.ErrNotFound) {
-		return nil, false, nil
-	} else if err != nil {
-		return nil, false, readError(err)
-	}
-	stored := poison.Lend(value) // Pebble's bytes, valid until Close
-	value = bytes.Clone(stored.Bytes)
-	stored.End()
-	return value, true, closer.Close()
-}
-
-func (s source) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
-	it, err := s.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
-	if err != nil {
-		return readError(err)
-	}
-	first, next := it.First, it.Next
-	if reverse {
-		first, next = it.Last, it.Prev
-	}
-	for more := first(); more; more = next() {
-		var value []byte
-		if value, err = it.ValueAndErr(); err != nil || !poison.Yield(yield, it.Key(), value) {
-			break
-		}
-	}
-	closed := it.Close() // it repeats the error of the last step
-	return readError(cmp.Or(err, closed))
 }

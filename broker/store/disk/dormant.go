@@ -31,7 +31,11 @@ func (e *engine) spaceToOpen() uint64 {
 			list = max(list, info.Size())
 		}
 	}
-	return e.db.Metrics().MemTable.Size + lastBytes + uint64(list)
+	logged := e.db.Metrics().MemTable.Size
+	if e.overlay != nil {
+		logged += uint64(e.overlay.Recovered().Bytes)
+	}
+	return logged + lastBytes + uint64(list)
 }
 
 // hasSpaceToOpen removes the lists of files that Pebble does not use, if their space is needed. Pebble would do so only after it has written

@@ -10,16 +10,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// guarded is the file system that Pebble gets. A write or flush that fails, unless for lack of space, ends the process before Pebble sees it (ST-05): Pebble reports
+// guarded is the file system that Pebble and the overlay get. A write or flush that fails, unless for lack of space, ends the process before Pebble sees it (ST-05): Pebble reports
 // some only with a later write, and dies of others in a way that cannot be recovered, with the exit status of a wrong configuration.
 type guarded struct {
 	vfs.FS
 	engine     *engine
 	compacting bool // the file is the output of a compaction
+	overlaid   bool // Pebble's log is off
 	fail       func(error)
 	step       int64 // in which logs and tables grow
 
 	flushAsync func(log vfs.File) (begun bool, err error)
+}
+
+func (e *engine) guardedFS(memtable int64) guarded {
+	return guarded{FS: e.FS, engine: e, overlaid: e.overlay != nil, fail: e.Fail, step: min(memtable/4, stepMax), flushAsync: e.flushAsync}
 }
 
 // GetDiskUsage reports every failure as a missing feature, because Pebble takes any other for a failure of the store.
@@ -53,6 +58,9 @@ func (g guarded) file(open func() (vfs.File, error)) (vfs.File, error) {
 // Create flushes the directory in front of a marker. Pebble does so only afterwards, so that a power cut could keep the marker and take the
 // list of files that it names.
 func (g guarded) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if g.overlaid && isPebbleLog(g.PathBase(name)) {
+		return vfs.NewMem().Create("unused", category) // with its log off, Pebble would still leave an empty one at each start
+	}
 	if strings.HasPrefix(g.PathBase(name), "marker.") {
 		if err := syncDir(g, g.PathDir(name)); err != nil {
 			return nil, err
@@ -126,8 +134,8 @@ func (f guardedFile) Close() error    { return f.fs.check(f.File.Close()) }
 const stepMax = 256 << 10
 
 // logFile is a log that is filled with zeros ahead of its records. A flush that changes the size of a file, or uses a block for the first
-// time, must also write its metadata, and takes two to three times as long. Pebble avoids that by reusing logs, but has none of full size
-// before it has written several memtables, which with little load is never. Zeros end a log as the rest of an old one does.
+// time, must also write its metadata, and takes two to three times as long. A reused log avoids that, but there is none of full size
+// before several memtables are written, which with little load is never. Zeros end a log as the rest of an old one does.
 //
 // Pebble promises WriteAt only for files of OpenReadWrite. It works for the others as long as none is opened for appending.
 type logFile struct {

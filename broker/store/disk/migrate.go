@@ -62,12 +62,21 @@ func (e *engine) markLatest() error {
 type preview struct {
 	*engine
 	changes *pebble.Batch
+	logged  int // the bytes of the changes that come from the overlay
 }
 
 // previewMigration returns the data in the latest format without writing to the directory.
 func (e *engine) previewMigration() (store.Engine, error) {
-	p := &preview{e, e.db.NewIndexedBatch()}
-	e.source = source{p.changes}
+	p := &preview{engine: e, changes: e.db.NewIndexedBatch()}
+	if e.overlay != nil {
+		for op := range e.overlay.Recovered().Ops {
+			if err := addOp(p.changes, &op); err != nil {
+				return nil, err
+			}
+		}
+		p.logged = p.changes.Len()
+	}
+	e.Source = source{p.changes}
 	m := e.migration()
 	m.Engine, m.Log = p, slog.New(slog.DiscardHandler)
 	err := m.Run(e.format, func() error { return nil })
@@ -85,7 +94,7 @@ func (p *preview) Apply(batches []store.Batch, _ bool) (err error) {
 	if err := p.add(p.changes, batches); err != nil {
 		return err
 	}
-	if int64(p.changes.Len()) > p.Limits.StorageMemoryBytesMax {
+	if int64(p.changes.Len()-p.logged) > p.Limits.StorageMemoryBytesMax {
 		return errors.New("the changes exceed storage_memory_bytes_max; raise it, or check the directory after a broker has migrated it")
 	}
 	return nil
@@ -95,7 +104,7 @@ func (p *preview) Apply(batches []store.Batch, _ bool) (err error) {
 func (p *preview) Space() (free, total uint64) { return store.Unlimited, store.Unlimited }
 
 // Snapshot returns the preview itself, which does not change after its migration.
-func (p *preview) Snapshot() store.Source { return borrowed{p.source} }
+func (p *preview) Snapshot() store.Source { return borrowed{p.Source} }
 
 // borrowed is a source that its user does not own.
 type borrowed struct{ store.Source }

@@ -6,18 +6,16 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/overlay"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/processors"
 )
 
 // Options describe a data directory.
@@ -79,6 +77,9 @@ func (e *engine) openForWriting(served bool) (err error) {
 	}
 	if err == nil {
 		err = e.open(false)
+	}
+	if err == nil && e.overlay != nil {
+		err = e.startOverlay()
 	}
 	if err == nil && !served {
 		err = e.createWitness()
@@ -193,7 +194,8 @@ func (e *engine) verify() (served bool, err error) {
 		return true, err
 	}
 	if err = e.open(true); !served && errors.Is(err, pebble.ErrDBDoesNotExist) && len(e.files(".sst", ".log")) == 0 {
-		return false, nil
+		_, err = e.openOverlay(0)
+		return false, err
 	}
 	var present tally
 	if err == nil {
@@ -201,6 +203,12 @@ func (e *engine) verify() (served bool, err error) {
 		if value, _, err = e.Get(tallyKey); value != nil {
 			err = present.MergeNewer(value)
 		}
+	}
+	if err == nil {
+		var logged overlay.Recovery
+		logged, err = e.openOverlay(present.last)
+		present = tally{present.count + logged.Last - present.last, logged.Last}
+		flushed = max(flushed, logged.Synced)
 	}
 	switch e.writes = max(flushed, present.last); {
 	case err != nil:
@@ -241,72 +249,10 @@ func refused(cause error) error {
 func (e *engine) open(readOnly bool) (err error) {
 	defer recovered(&err)
 	e.db, err = pebble.Open(e.dbDir(), e.tuning(readOnly))
-	e.source, e.readOnly = source{e.db}, readOnly
+	e.readOnly = readOnly
+	if e.overlay == nil {
+		e.Source = source{e.db}
+	}
 	e.writable.Store(err == nil && !readOnly)
 	return err
 }
-
-// memtables is how many may wait to be written out before writes stall.
-const memtables = 4
-
-// Logs, flushes and compactions need room for about reserveUnits memtables. The reserve of a small disk has less (ST-06), so there
-// memtables, files and levels shrink with it.
-const (
-	reserveUnits = 32
-	smallestUnit = 1 << 16
-	largestUnit  = 1 << 30 // Pebble addresses a memtable with 32 bits
-)
-
-func (e *engine) tuning(readOnly bool) *pebble.Options {
-	_, total := e.Space()
-	unit := int64(min(max(total/store.ReserveShare/reserveUnits, smallestUnit), largestUnit))
-	memtable := min(e.Limits.StorageMemtableBytes, unit)
-	o := &pebble.Options{
-		FS:   guarded{FS: e.FS, engine: e, fail: e.Fail, step: min(memtable/4, stepMax), flushAsync: e.flushAsync},
-		Lock: e.lock, ReadOnly: readOnly, Merger: merger, Logger: logger{e},
-		FormatMajorVersion: pebble.FormatTableFormatV6,              // with a checksum of the footer
-		CacheSize:          e.Limits.StorageCacheBytes + 2*memtable, // memtables are charged to it
-		MemTableSize:       uint64(memtable), MemTableStopWritesThreshold: memtables,
-		L0CompactionThreshold: 2, // one flush is enough to free what it deletes
-		L0StopWritesThreshold: math.MaxInt32, CompactionConcurrencyRange: e.compactions,
-		FlushDelayDeleteRange: reclaimDelay, MaxOpenFiles: bounds.StorageOpenFilesMax, DisableTableStats: readOnly,
-		EventListener: &pebble.EventListener{
-			WriteStallBegin: func(pebble.WriteStallBeginInfo) { e.stalls.Add(1) },
-			FlushBegin: func(pebble.FlushInfo) {
-				processors.BeginWork()
-				e.meter.flushBegins()
-			},
-			CompactionBegin: func(pebble.CompactionInfo) { processors.BeginWork() },
-			CompactionEnd: func(pebble.CompactionInfo) {
-				processors.EndWork()
-				e.meter.filesChanged()
-			},
-			WALCreated: func(pebble.WALCreateInfo) { // with each memtable
-				e.deleted.Store(0)
-				e.meter.memtableCloses()
-			},
-			BackgroundError: e.backgroundError,
-			DataCorruption:  e.dataCorruption,
-			FlushEnd: func(pebble.FlushInfo) {
-				processors.EndWork()
-				e.meter.flushEnds()
-				e.deeper.Store(true)
-			},
-		},
-	}
-	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
-	for level := range o.TargetFileSizes { // a compaction copies about a dozen tables, for which half of the reserve must be enough
-		o.TargetFileSizes[level] = min(min(unit/4, 2<<20)<<level, unit/2, 32<<20)
-	}
-	o.LBaseMaxBytes, o.MaxManifestFileSize = min(2*unit, 64<<20), min(unit, 16<<20)
-	o.EnsureDefaults()
-	return o
-}
-
-// logger implements pebble.Logger. What matters of the other messages also comes as an event or an error.
-type logger struct{ e *engine }
-
-func (logger) Infof(string, ...any)  {}
-func (logger) Errorf(string, ...any) {}
-
-func (l logger) Fatalf(format string, args ...any) { l.e.Fail(fmt.Errorf(format, args...)) }

@@ -85,9 +85,7 @@ func (e *engine) reclaimRound(ctx context.Context) {
 	}
 	if e.deleted.Load() >= worthFlush {
 		e.deleted.Store(0)
-		if _, err := e.db.AsyncFlush(); err != nil {
-			e.Fail(err)
-		}
+		e.writeOut()
 	}
 	for _, first := range e.tablesWithDeletes() {
 		// A compaction of this range may have taken the table along.

@@ -5,16 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
 
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
+	"github.com/fitzwire/fitz/broker/store/overlay"
 )
 
-// A log is a row of blocks, each a row of chunks: checksum (4 bytes), length (2), type (1), number of the log (4), for the later types a
+// A log of Pebble is a row of blocks, each a row of chunks: checksum (4 bytes), length (2), type (1), number of the log (4), for the later types a
 // synced offset (8), and a part of a write. Pebble's own reader stops at the first bad chunk.
 const (
 	logBlockBytes = 32 << 10
@@ -78,8 +82,30 @@ func (s *salvaging) logsAreComplete() (complete bool) {
 	return complete && err == nil
 }
 
-// eachWrite calls take for the intact writes of all logs.
+// eachWrite calls take for the intact writes of all logs, as batches of Pebble.
 func (s *salvaging) eachWrite(take func(number uint64, write []byte) error) error {
+	if err := s.eachWriteOfPebble(take); err != nil {
+		return err
+	}
+	sequence := firstOverlaySequence
+	return overlay.Salvage(s.source.FS, s.source.dbDir(), func(number uint64, ops iter.Seq[store.Op]) error {
+		var b pebble.Batch
+		for op := range ops {
+			if err := addOp(&b, &op); err != nil {
+				return err
+			}
+		}
+		write := b.Repr()
+		batchrepr.SetSeqNum(write, sequence)
+		sequence += pebble.SeqNum(b.Count())
+		return take(number, write)
+	})
+}
+
+// firstOverlaySequence exceeds Pebble's sequence numbers, because the overlay's writes are newer than all of Pebble's.
+const firstOverlaySequence pebble.SeqNum = 1 << 56
+
+func (s *salvaging) eachWriteOfPebble(take func(number uint64, write []byte) error) error {
 	for _, name := range s.source.files(".log") {
 		log, err := strconv.ParseUint(strings.TrimSuffix(s.source.FS.PathBase(name), ".log"), 10, 64)
 		if err != nil {

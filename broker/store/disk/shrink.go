@@ -91,12 +91,8 @@ func (e *engine) nextToShrink() (family uint32, found bool) {
 
 // compactFamily merges a family's recent changes with its older data.
 func (e *engine) compactFamily(ctx context.Context, family uint32) {
-	flushed, err := e.db.AsyncFlush()
-	if err != nil {
-		return
-	}
 	select {
-	case <-flushed:
+	case <-e.writeOut():
 	case <-ctx.Done():
 		return
 	}

@@ -416,7 +416,8 @@ const (
 	// KVCacheBytes: bytes of pairs that were read, per broker. An operator may change it. Beyond it: values are read from
 	// the store again.
 	KVCacheBytes = 67108864
-	// StorageMemtableBytes: bytes, per broker. An operator may change it. Beyond it: written to a table file.
+	// StorageMemtableBytes: bytes, per broker. An operator may change it. Beyond it: written to table files; if the
+	// previous memtable is still being written, writes wait.
 	StorageMemtableBytes = 33554432
 	// StorageOpenFilesMax: file descriptors, per broker with a data directory. Beyond it: files are reopened; reserved in
 	// addition to descriptors_reserved.
@@ -1146,7 +1147,7 @@ var All = []Bound{
 	{Name: "storage_waiting_max", Default: StorageWaitingMax, Least: 1, Unit: "requests that wait for the store", Scope: "family and domain", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the broker is overloaded and did not execute the request", Because: "Such requests stay in memory until their deadline, even if their session closes."},
 	{Name: "storage_cache_bytes", Default: StorageCacheBytes, Least: 1, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "blocks are read from the disk again", Because: "In addition to the OS page cache."},
 	{Name: "kv_cache_bytes", Default: KVCacheBytes, Least: 1, Unit: "bytes of pairs that were read", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "values are read from the store again", Because: "A storage engine lookup costs almost as much as the rest of a GET."},
-	{Name: "storage_memtable_bytes", Default: StorageMemtableBytes, Least: 65536, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "written to a table file", Because: "Startup replays up to four memtables from the log."},
+	{Name: "storage_memtable_bytes", Default: StorageMemtableBytes, Least: 65536, Unit: "bytes", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "written to table files; if the previous memtable is still being written, writes wait", Because: "It also limits each of the two log files, which startup replays."},
 	{Name: "storage_open_files_max", Default: StorageOpenFilesMax, Unit: "file descriptors", Scope: "broker with a data directory", ChosenBy: ChooserLocal, Reaction: ReactionEvict, Beyond: "files are reopened; reserved in addition to descriptors_reserved", Because: "Clients must not use up the file descriptors that writes need."},
 	{Name: "storage_slice_max", Default: StorageSliceMax, Unit: "deadlines, messages, definitions or records", Scope: "critical section of a durable domain", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "continue in the next batch", Because: "The family's commands wait for at most one batch."},
 	{Name: "storage_fanout_jobs_max", Default: StorageFanoutJobsMax, Unit: "unfinished events", Scope: "family and domain", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "commands wait", Because: "Notifications are not dropped, so the writes that cause them are slowed down."},

@@ -1,0 +1,105 @@
+package overlay
+
+import (
+	"errors"
+	"io"
+	"iter"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
+)
+
+// Recovery is what Open has found. If Last is less than Synced, durable writes are lost: the log is corrupt, and was
+// not merely torn by a crash.
+type Recovery struct {
+	Last   uint64 // the last write up to which none is missing
+	Synced uint64 // the last write that the log shows to have been durable
+}
+
+// replay passes on the consecutive writes after a number. It reads on after the first missing one, because a later
+// record or file may show that this one was durable.
+func replay(fs vfs.FS, dir string, after uint64, add func(number uint64, write []byte)) (Recovery, error) {
+	found := Recovery{Last: after}
+	names, err := listLogs(fs, dir)
+	if err != nil {
+		return found, err
+	}
+	for i, name := range names {
+		if i+1 < len(names) && names[i+1].first <= after+1 { // it is drained
+			continue
+		}
+		content, err := readLog(fs, fs.PathJoin(dir, name.String()), false)
+		if err != nil {
+			return found, err
+		}
+		found.Synced = max(found.Synced, name.first-1)
+		for r := range records(content, name.salt) {
+			found.Synced = max(found.Synced, r.synced)
+			if r.number == found.Last+1 {
+				found.Last++
+				add(r.number, r.write)
+			}
+		}
+	}
+	return found, nil
+}
+
+// Salvage calls take for every intact write in the logs of a directory, in order. The tables may have some of them.
+func Salvage(fs vfs.FS, dir string, take func(number uint64, ops iter.Seq[store.Op]) error) error {
+	names, err := listLogs(fs, dir)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		content, err := readLog(fs, fs.PathJoin(dir, name.String()), true)
+		if err != nil {
+			return err
+		}
+		for r := range records(content, name.salt) {
+			if err := take(r.number, opsOf(r.write)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// listLogs returns the log files, oldest first.
+func listLogs(fs vfs.FS, dir string) (logs []logName, err error) {
+	names, err := fs.List(dir)
+	slices.Sort(names)
+	for _, name := range names {
+		if n, ok := parseName(name); ok {
+			logs = append(logs, n)
+		}
+	}
+	return logs, err
+}
+
+// readBytes is how much of a log is read at once, and so the most that a bad block costs a salvage.
+const readBytes = 32 << 10
+
+// readLog returns the content of a file. With skipBadBlocks, it has zeros where the disk cannot read.
+func readLog(fs vfs.FS, path string, skipBadBlocks bool) ([]byte, error) {
+	f, err := fs.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	content := make([]byte, info.Size())
+	for at := 0; at < len(content); at += readBytes {
+		_, err := f.ReadAt(content[at:min(at+readBytes, len(content))], int64(at))
+		skipped := skipBadBlocks && filestore.IsBadBlock(err)
+		if err != nil && !errors.Is(err, io.EOF) && !skipped {
+			return nil, err
+		}
+	}
+	return content, nil
+}
