@@ -5,12 +5,14 @@ package transport
 import (
 	"bytes"
 	"crypto/tls"
+	"errors"
 	"net"
 	"net/http"
 	"testing"
 
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // served returns both ends of a real connection of that kind.
@@ -68,6 +70,51 @@ func TestBurstIsOneRead(t *testing.T) {
 		}
 		if (hooks.waiting == 1) != (inUse < bounds.ReadAheadBuffersMax) || in.ahead.Load() != inUse {
 			t.Errorf("TLS %v, WebSocket %v: %d reads; %d buffers in use before, %d after", secure, webSocket, hooks.waiting, inUse, in.ahead.Load())
+		}
+	}
+}
+
+func TestBurstIsParsedInPlaceAtEveryAlignment(t *testing.T) {
+	const messages = 8
+	in := NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil)
+	conn, client := served(t, in, false, false)
+	establish(t, conn, client)
+	for size := 1; size < smallestBuffer+2*prefixSize; size++ {
+		var burst []byte
+		for i := range byte(messages) {
+			burst = append(burst, framed(bytes.Repeat([]byte{i}, size))...)
+		}
+		client.Raw(burst)
+		for i := range byte(messages) {
+			if got, err := conn.ReadMessage(); err != nil || !bytes.Equal(got, bytes.Repeat([]byte{i}, size)) {
+				t.Fatalf("message %d of %d bytes: %x, %v", i, size, got, err)
+			}
+			if size > inlineBuffer && i > 0 && i < messages-1 && in.Used() != 0 {
+				t.Fatalf("message %d of %d bytes was copied to a receive buffer", i, size)
+			}
+		}
+		if in.ahead.Load() != 0 {
+			t.Fatalf("the last message of %d bytes keeps the read-ahead buffer", size)
+		}
+	}
+}
+
+func TestInvalidLengthInsideABurstIsAViolation(t *testing.T) {
+	const most = 2 * inlineBuffer
+	for size, want := range map[int]wire.CloseReason{0: wire.CloseBadFrame, most + 1: wire.CloseFrameTooLarge} {
+		conn, client := served(t, NewInbound(bounds.InboundTotalBytesMax, bounds.FrameRecvMax, nil), false, false)
+		establish(t, conn, client)
+		conn.SetMaxMessage(most)
+		valid := framed(make([]byte, most))
+		client.Raw(bytes.Join([][]byte{valid, valid, framed(make([]byte, size)), valid}, nil))
+		for range 2 {
+			if _, err := conn.ReadMessage(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var violation *Violation
+		if _, err := conn.ReadMessage(); !errors.As(err, &violation) || violation.Reason != want {
+			t.Errorf("a length of %d: %v", size, err)
 		}
 	}
 }

@@ -26,6 +26,7 @@ type socket struct {
 	partial     bool // the read in progress is for the rest of a message
 	waited      bool // it has asked the system
 	established bool // a message was complete
+	plain       bool // it is established, and no layer such as TLS lies above the stream
 	readEnds    atomic.Bool
 	writeEnds   atomic.Bool
 	expired     atomic.Bool // ExpireWrite was called for the write in progress
@@ -53,6 +54,8 @@ func (s *socket) Bind(h Hooks) { s.hooks = h }
 func (s *socket) establish() {
 	if !s.established {
 		s.established = true
+		accepted, ok := s.nc.(*Accepted)
+		s.plain = !ok || accepted.Conn == net.Conn(s.stream)
 		s.stream.direct.Store(openDirect(s.stream))
 	}
 }
@@ -230,6 +233,9 @@ func (c *tcpConn) ReadMessage() ([]byte, error) {
 	if c.start == c.end {
 		c.start, c.end = 0, 0
 		c.buf.release()
+		if message := c.nextInPlace(); message != nil {
+			return message, nil
+		}
 	}
 	for {
 		message, err := c.next()
@@ -241,6 +247,23 @@ func (c *tcpConn) ReadMessage() ([]byte, error) {
 			return nil, err
 		}
 	}
+}
+
+// nextInPlace returns the payload of the next message without copying it out of the stream's buffer, or
+// nil. It leaves invalid messages to next. It also leaves the last one, so that a session never keeps one
+// of the read_ahead_buffers_max only to execute a request.
+func (c *tcpConn) nextInPlace() []byte {
+	unread := c.stream.unread
+	if !c.plain || len(unread) <= prefixSize || c.readEnds.Load() {
+		return nil
+	}
+	length := int64(binary.BigEndian.Uint32(unread))
+	size := prefixSize + length
+	if length == 0 || length > int64(c.max) || size >= int64(len(unread)) {
+		return nil
+	}
+	c.stream.unread = unread[size:]
+	return unread[prefixSize:size:size]
 }
 
 // next returns the payload of the next message when it is complete.
@@ -278,7 +301,12 @@ func (c *tcpConn) fill() error {
 			return ErrInterrupted
 		}
 	}
-	n, err := c.read(c.buf.bytes()[c.end:], c.end > 0)
+	space := c.buf.bytes()
+	if c.plain && c.end >= prefixSize && len(c.stream.unread) > 0 {
+		// Copy only the rest of this message, so that nextInPlace finds the following ones.
+		space = space[:min(len(space), prefixSize+int(binary.BigEndian.Uint32(space)))]
+	}
+	n, err := c.read(space[c.end:], c.end > 0)
 	if n > 0 {
 		c.end += n
 		return nil
