@@ -14,6 +14,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
+const (
+	// sharesMax is the number of domains that a commit can write to.
+	sharesMax = 3
+	// A batch is allocated for opsPerPart operations of each part, and grows if it needs more. A put
+	// takes one, a send two and an append five or more.
+	opsPerPart = 3
+)
+
 // commit is one request. Its attempts follow each other.
 type commit struct {
 	domain   *Domain
@@ -34,7 +42,8 @@ type commit struct {
 }
 
 // shares returns those that have parts, in the order of their locks.
-func (c *commit) shares() (shares []domain.Share) {
+func (c *commit) shares() []domain.Share {
+	shares := make([]domain.Share, 0, sharesMax)
 	if c.kv != nil {
 		shares = append(shares, c.kv)
 	}
@@ -124,7 +133,7 @@ func (c *commit) decide(f *family, shares []domain.Share, full string) {
 		f.ReplyError(c.session, c.call, wire.CodeCommitBusy, full)
 		return
 	}
-	var batch store.Batch
+	batch := make(store.Batch, 0, opsPerPart*c.parts)
 	results := make([]uint64, c.parts)
 	for _, share := range shares {
 		share.Apply(&batch, results)
@@ -185,7 +194,8 @@ func (c *commit) reject(call peer.Call, r *domain.Rejection) {
 	}}))
 }
 
-func locksOf(shares []domain.Share) (locks []domain.Lock) {
+func locksOf(shares []domain.Share) []domain.Lock {
+	locks := make([]domain.Lock, 0, sharesMax+1) // with room for the fence
 	for _, share := range shares {
 		locks = append(locks, share.Lock())
 	}

@@ -126,8 +126,13 @@ func (b *Mailbox[F]) Accepting() bool { return !b.stopped() && !b.Family.Paused(
 // Release is part of Lock.
 func (b *Mailbox[F]) Release() (then func()) {
 	functions := b.unlock()
+	if functions == nil {
+		return doNothing // a closure would allocate
+	}
 	return func() { b.runThen(functions) }
 }
+
+func doNothing() {}
 
 // unlock ends a turn, and returns its functions of Then for runThen.
 func (b *Mailbox[F]) unlock() (then []func()) {
@@ -160,7 +165,12 @@ func (b *Mailbox[F]) runThen(then []func()) {
 func (b *Mailbox[F]) Turn() uint64 { return b.turns + 1 }
 
 // Then lets Leave call f without the lock: f may read from the store.
-func (b *Mailbox[F]) Then(f func()) { b.then = append(b.then, f) }
+func (b *Mailbox[F]) Then(f func()) {
+	if b.then == nil {
+		b.then = make([]func(), 0, 4) // a commit adds one for each of its locks
+	}
+	b.then = append(b.then, f)
+}
 
 // Do runs f in a turn that is never refused.
 func (b *Mailbox[F]) Do(f func()) {

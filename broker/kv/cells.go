@@ -1,7 +1,5 @@
 package kv
 
-import "github.com/fitzwire/fitz/generated/go/codec"
-
 // cell is the latest state of a key in the commit order, which is ahead of the store while a write is in flight.
 //
 // A request with a condition pins the cell, reads the store without the family lock, and loads the result unless a write has
@@ -20,13 +18,13 @@ type cell struct {
 // pin returns the cell of a key, which it may keep. unpin must follow.
 func (f *family) pin(path string, key []byte) *cell {
 	k := f.keyspace(path)
-	c := k.cells[string(key)]
+	c := k.cells.get(key)
 	if c == nil {
 		c = &cell{keyspace: k, key: key}
 		if k.committing != nil {
 			c.follow(k.committing)
 		}
-		k.cells[codec.Alias(key)] = c
+		k.cells.add(c)
 	}
 	c.pins++
 	return c
@@ -34,7 +32,7 @@ func (f *family) pin(path string, key []byte) *cell {
 
 func (f *family) unpin(c *cell) {
 	if c.pins--; c.pins == 0 {
-		delete(c.keyspace.cells, codec.Alias(c.key))
+		c.keyspace.cells.remove(c)
 		f.tidy(c.keyspace)
 	}
 }
@@ -86,7 +84,7 @@ func (f *family) inFlight(path string, key []byte) (r row, found bool) {
 	if k == nil {
 		return row{}, false
 	}
-	if c := k.cells[string(key)]; c != nil && c.writes > 0 {
+	if c := k.cells.get(key); c != nil && c.writes > 0 {
 		return c.row, true
 	}
 	if k.committing != nil {

@@ -189,7 +189,7 @@ func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
 	f.holds.endChangedBy(&batch, t)
 	k.committing, f.barrier = t, nil
 	k.unfinished++
-	for _, c := range k.cells {
+	for c := range k.cells.all {
 		c.follow(t)
 		f.warnClaims(c)
 	}

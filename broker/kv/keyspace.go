@@ -18,7 +18,7 @@ const (
 // keyspace is the state of a route while it is being written or waited for.
 type keyspace struct {
 	path       string
-	cells      map[string]*cell
+	cells      cellTable
 	vacant     map[*cell]struct{} // absent keys whose claims are not served yet
 	unfinished int                // submitted changes that are not done
 	writer     *transaction       // the open read-write transaction
@@ -43,7 +43,7 @@ func (k *keyspace) occupied() bool { return k.writer != nil || k.Filed() }
 func (f *family) keyspace(path string) *keyspace {
 	k := f.keyspaces[path]
 	if k == nil {
-		k = &keyspace{path: strings.Clone(path), cells: map[string]*cell{}}
+		k = &keyspace{path: strings.Clone(path)}
 		f.keyspaces[k.path] = k
 	}
 	return k
@@ -51,7 +51,7 @@ func (f *family) keyspace(path string) *keyspace {
 
 // tidy forgets a keyspace that is not in use.
 func (f *family) tidy(k *keyspace) {
-	if len(k.cells) == 0 && k.unfinished == 0 && !k.occupied() && !k.serving {
+	if k.cells.empty() && k.unfinished == 0 && !k.occupied() && !k.serving {
 		delete(f.keyspaces, k.path)
 	}
 }
