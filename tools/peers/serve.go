@@ -24,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/headroom"
 	"github.com/fitzwire/fitz/internal/processors"
 )
 
@@ -133,6 +134,7 @@ func fitzArgs(dir string) []string {
 // fitzConfig prepares this process to be a broker or a node.
 func fitzConfig(dir string, args ...string) (*config.Config, error) {
 	processors.Manage() // as fitzd does
+	headroom.Manage()
 	c, _, err := config.Load(append(args, fitzArgs(dir)...), func(string) string { return "" }, io.Discard)
 	return c, err
 }

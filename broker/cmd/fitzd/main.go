@@ -6,11 +6,13 @@ import (
 	"os"
 
 	"github.com/fitzwire/fitz/broker/internal/program"
+	"github.com/fitzwire/fitz/internal/headroom"
 	"github.com/fitzwire/fitz/internal/processors"
 )
 
 func main() {
 	processors.Manage()
+	headroom.Manage()
 	program.IgnoreHangup()
 	os.Exit(run(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, program.Signals()))
 }

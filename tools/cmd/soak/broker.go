@@ -36,7 +36,7 @@ func program(name string, args ...string) (*exec.Cmd, error) {
 	self, err := os.Executable()
 	cmd := exec.Command(filepath.Join(filepath.Dir(self), name), args...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	cmd.Env = []string{} // GOMEMLIMIT would level the heap goal, and so hide a leak
+	cmd.Env = []string{"GOGC=100"} // GOMEMLIMIT or fitzd's own GOGC would level the heap goal, and so hide a leak
 	return cmd, err
 }
 
