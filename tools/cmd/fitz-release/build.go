@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // buildCommand builds what the archive of one platform holds, without the archive.
@@ -13,6 +15,8 @@ type buildCommand struct {
 	Target string `required:"" placeholder:"OS/ARCH" help:"Platform."`
 	Commit string `help:"Commit that the programs print (default: that of the tree)." placeholder:"COMMIT"`
 	Out    string `required:"" help:"Folder for the programs." placeholder:"DIR"`
+
+	BrokerOnly bool `help:"Build only fitzd."`
 }
 
 // Run builds.
@@ -36,6 +40,9 @@ func (c *buildCommand) Run(s *session) error {
 	if err != nil {
 		return err
 	}
+	if c.BrokerOnly {
+		return brokerBuild.run(s.ctx, s.root, chosen[0], commit, "", out)
+	}
 	return build(s.ctx, s.root, chosen[0], commit, "", out)
 }
 
@@ -57,15 +64,43 @@ func linker(commit string) string {
 	return "-s -w -X github.com/fitzwire/fitz/internal/version.Commit=" + commit
 }
 
-// build builds all programs for a target into a folder. An empty cache is that of the user.
-func build(ctx context.Context, root string, t target, commit, cache, out string) error {
+// goBuild is one run of go build. A profile applies to all of a run's programs, so fitzd has its own.
+type goBuild struct {
+	goModule
+	profile string // the value of -pgo
+}
+
+const brokerPackage = "./broker/cmd/fitzd"
+
+var brokerBuild = goBuild{goModule{".", []string{brokerPackage}}, releases.BrokerProfile}
+
+// goBuilds returns the runs that build every program once.
+func goBuilds() []goBuild {
+	all := []goBuild{brokerBuild}
+	for _, m := range goModules() {
+		m.packages = slices.DeleteFunc(m.packages, func(p string) bool { return p == brokerPackage })
+		all = append(all, goBuild{m, "off"})
+	}
+	return all
+}
+
+func (b goBuild) run(ctx context.Context, root string, t target, commit, cache, out string) error {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
-	args := []string{"build", "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
-	for _, m := range goModules() {
-		if _, err := output(ctx, filepath.Join(root, m.folder), t.environment(cache), "go", slices.Concat(args, m.packages)...); err != nil {
-			return fmt.Errorf("%s: %w", t, err)
+	args := []string{"build", "-pgo", b.profile, "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
+	args = append(args, b.packages...)
+	if _, err := output(ctx, filepath.Join(root, b.folder), t.environment(cache), "go", args...); err != nil {
+		return fmt.Errorf("%s: %w", t, err)
+	}
+	return nil
+}
+
+// build builds all programs for a target into a folder. An empty cache is that of the user.
+func build(ctx context.Context, root string, t target, commit, cache, out string) error {
+	for _, b := range goBuilds() {
+		if err := b.run(ctx, root, t, commit, cache, out); err != nil {
+			return err
 		}
 	}
 	return nil
