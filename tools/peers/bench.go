@@ -144,13 +144,27 @@ func (b *bench) attempt(l *load, c claim) (round, error) {
 		return round{}, err
 	}
 	r, err := b.measure(l, c)
-	if err == nil && l.drain != nil {
-		err = l.drain()
-	}
 	if err != nil {
 		return round{}, err
 	}
-	return r, l.server.awaitIdle()
+	r.deferred, err = l.settle()
+	return r, err
+}
+
+// settle waits for the work that a round has left in the server, and returns the CPU time that it took.
+func (l *load) settle() (time.Duration, error) {
+	before, err := readClocks(l.server)
+	if err == nil && l.drain != nil {
+		err = l.drain()
+	}
+	if err == nil {
+		err = l.server.awaitIdle()
+	}
+	if err != nil {
+		return 0, err
+	}
+	after, err := readClocks(l.server)
+	return after.server - before.server, err
 }
 
 // leadIn prepares a round, outside its clock.

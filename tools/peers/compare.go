@@ -26,7 +26,7 @@ func (b *bench) compare(group []row) ([]result, error) {
 	}
 	sides := []*contender{peers[0], ours} // Fitz runs next to its first peer and to the release
 	if first.NoRelease == "" && b.release != noRelease {
-		released.setup = atRelease(first.ours)
+		released.setup = withBroker(b.release, first.ours)
 		sides = append(sides, released)
 	}
 	if b.profiles == "" {

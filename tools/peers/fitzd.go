@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -20,7 +21,7 @@ const brokerFolder = ".task/peers-brokers"
 func (o *options) buildBrokers() (err error) {
 	if o.fitzd == "" {
 		o.fitzd = filepath.Join(brokerFolder, "fitzd")
-		err = buildFitzd(".", o.fitzd)
+		err = buildShipped(".", o.fitzd)
 	}
 	if err == nil && o.release == "" {
 		o.release, err = buildRelease()
@@ -42,12 +43,32 @@ func programPath(name string) (string, error) {
 	return filepath.Abs(program)
 }
 
-func buildFitzd(tree, program string) error {
+// buildShipped builds a source tree's fitzd with that tree's release tool.
+func buildShipped(tree, program string) error {
+	out, err := filepath.Abs(filepath.Join(brokerFolder, "shipped"))
+	if err != nil {
+		return err
+	}
+	fmt.Println("Building fitzd as a release does. With a new profile, that compiles every package again.")
+	err = runGo(tree, "run", "./tools/cmd/fitz-release", "build", "--broker-only",
+		"--target", runtime.GOOS+"/"+runtime.GOARCH, "--commit", "unknown", "--out", out)
+	if err != nil {
+		return err
+	}
+	return os.Rename(filepath.Join(out, "fitzd"), program)
+}
+
+// buildUnguided builds the fitzd of a release that shipped without profile-guided optimization.
+func buildUnguided(tree, program string) error {
 	program, err := filepath.Abs(program)
 	if err != nil {
 		return err
 	}
-	if out, err := exec.Command("go", "build", "-C", tree, "-o", program, "./broker/cmd/fitzd").CombinedOutput(); err != nil {
+	return runGo(tree, "build", "-o", program, "./broker/cmd/fitzd")
+}
+
+func runGo(tree string, args ...string) error {
+	if out, err := exec.Command("go", append([]string{"-C", tree}, args...)...).CombinedOutput(); err != nil {
 		return fmt.Errorf("building fitzd (run the benchmark in the root of the source tree): %w\n%s", err, out)
 	}
 	return nil

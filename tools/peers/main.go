@@ -29,6 +29,8 @@ type options struct {
 	profiles  string
 	fitzd     string
 	release   string
+	builds    []namedBuild
+	train     string
 	out       string
 	render    bool
 	merge     bool
@@ -69,8 +71,10 @@ func parseFlags() *options {
 	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data for the restart, and the payload of the memory- rows; the targets are for ", restartGigabytes))
 	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
 	flag.StringVar(&o.profiles, "profiles", "", "embed the broker, and write a CPU profile of it for every row into this `folder`")
-	flag.StringVar(&o.fitzd, "fitzd", "", "measure this `program` (default: build it from the source tree)")
+	flag.StringVar(&o.fitzd, "fitzd", "", "measure this `program` (default: build it from the source tree, as a release does)")
 	flag.StringVar(&o.release, "release", "", "the last release's fitzd `program`, or "+noRelease+" (default: build it from commit "+releaseCommit+")")
+	flag.Func("builds", "`name=program,...`: compare these fitzd builds and the peer in --rows, and write no page", o.addBuilds)
+	flag.StringVar(&o.train, "train", "", "measure nothing; profile the broker in --rows, and write this `file` for go build -pgo")
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
 	flag.BoolVar(&o.render, "render", false, "measure nothing; write the page again from the run in --out")
 	flag.BoolVar(&o.merge, "merge", false, "add the measured rows to the run in --out, or replace them there, and keep its other results")
@@ -125,9 +129,17 @@ func (o *options) check() error {
 		return errors.New("--rounds must be 2, 4, 6 and so on, so that each side goes first equally often")
 	case !slices.Contains(sizes(defaultLargest), o.largest):
 		return fmt.Errorf("--largest must be one of %v", sizes(defaultLargest))
+	case o.writesPage():
+		return nil
+	case o.rows == "":
+		return errors.New("--builds and --train need --rows")
+	case o.builds != nil && o.train != "", o.render, o.merge, o.fitzd != "", o.release != "", o.profiles != "":
+		return errors.New("--builds and --train exclude each other, --render, --merge, --fitzd, --release and --profiles")
 	}
 	return nil
 }
+
+func (o *options) writesPage() bool { return o.builds == nil && o.train == "" }
 
 func sizes(largest int) (all []int) {
 	for n := smallest; n <= largest; n *= 10 {
@@ -143,6 +155,9 @@ func run(o *options) error {
 	}
 	if o.render {
 		return render(o.out)
+	}
+	if !o.writesPage() {
+		return runWithoutPage(o, chosen)
 	}
 	out, err := newPublisher(o)
 	if err != nil {
@@ -170,4 +185,16 @@ func run(o *options) error {
 		return errors.Join(err, out.combine(rep).save(o.out))
 	})
 	return errors.Join(failures, render(o.out))
+}
+
+func runWithoutPage(o *options, chosen map[string]bool) (err error) {
+	if o.cores, err = pin(o.cores); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if o.train != "" {
+		return runTraining(ctx, o, chosen)
+	}
+	return runBuilds(ctx, o, chosen)
 }

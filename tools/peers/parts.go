@@ -63,6 +63,28 @@ func runParts(ctx context.Context, parts []part, save func() error) (failures er
 	return failures
 }
 
+var errNoBroker = errors.New("the row starts no broker")
+
+// eachRow gives each chosen row a bench of its own, in a run that writes no page.
+func eachRow(ctx context.Context, o *options, chosen map[string]bool, measure func(*bench, row) error) error {
+	var parts []part
+	for _, r := range allRows() {
+		if !chosen[r.Name] {
+			continue
+		}
+		parts = append(parts, part{r.Name, func(ctx context.Context) error {
+			return withBench(ctx, o, func(b *bench) error {
+				b.versions = map[string]string{}
+				return measure(b, r)
+			})
+		}})
+	}
+	if len(parts) < len(chosen) {
+		return fmt.Errorf("--builds and --train cannot run %s, %s or %s*", curvesName, restartName, memoryPrefix)
+	}
+	return runParts(ctx, parts, func() error { return nil })
+}
+
 func skippable(err error) bool { return errors.Is(err, errMissing) && !languages.InCI() }
 
 // measureGroup also adds the rows that it could not measure, so that the page shows them.

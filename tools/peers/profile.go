@@ -50,7 +50,7 @@ func (b *bench) profile(r row, l *load) (map[string][]share, error) {
 	if err := errors.Join(err, os.MkdirAll(dir, 0o755), b.leadIn(l)); err != nil {
 		return nil, err
 	}
-	file := func(subject string) string { return filepath.Join(dir, r.Name+"."+subject+".prof") }
+	file := func(subject string) string { return profileFile(dir, r, subject) }
 	for subject, ask := range subjects {
 		if _, err := ask(command{StartProfile: file(subject)}); err != nil {
 			return nil, err
@@ -71,12 +71,20 @@ func (b *bench) profile(r row, l *load) (map[string][]share, error) {
 	return tops, nil
 }
 
-func readTop(name string) ([]share, error) {
+func profileFile(dir string, r row, subject string) string {
+	return filepath.Join(dir, r.Name+"."+subject+".prof")
+}
+
+func readProfile(name string) (*profile.Profile, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	p, err := profile.ParseData(data)
+	return profile.ParseData(data)
+}
+
+func readTop(name string) ([]share, error) {
+	p, err := readProfile(name)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,15 +44,18 @@ func buildRelease() (program string, err error) {
 	if err := releases.Unpack(".", releaseCommit, tree); err != nil {
 		return "", fmt.Errorf("%w; --release %s leaves the comparison out", err, noRelease)
 	}
-	return program, buildFitzd(tree, program)
+	if _, err := os.Stat(filepath.Join(tree, releases.BrokerProfile)); errors.Is(err, fs.ErrNotExist) {
+		return program, buildUnguided(tree, program)
+	}
+	return program, buildShipped(tree, program)
 }
 
-// atRelease returns a setup whose broker is the last release's. Its clients stay those of the source tree.
-func atRelease(ours setup) setup {
+// withBroker returns a setup that starts another fitzd. Its clients stay those of the source tree.
+func withBroker(program string, ours setup) setup {
 	return func(b *bench) (*load, error) {
 		current := b.broker
 		defer func() { b.broker = current }()
-		b.broker = b.release
+		b.broker = program
 		return ours(b)
 	}
 }

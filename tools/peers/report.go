@@ -55,6 +55,7 @@ type round struct {
 	Operations     int
 	Wall           time.Duration
 	Server, Client time.Duration // CPU time
+	deferred       time.Duration // the server's CPU time from the end of the round until it is idle
 }
 
 type rounds []round

@@ -32,8 +32,8 @@ type row struct {
 
 func allRows() []row {
 	rows := slices.Concat(leaseRows(), besideRows(), noticeRows(), rpcRows(), kvRows(), watchRows(), storeRows(), queueRows(),
-		jobsRows(), streamRows(), consumerRows(), commitRows(), bodyRows(), fileRows(), clusterRows(), conditionRows(), procsRows(),
-		sdkRows(), libraryRows())
+		jobsRows(), streamRows(), consumerRows(), commitRows(), sustainedRows(), bodyRows(), fileRows(), clusterRows(),
+		conditionRows(), procsRows(), sdkRows(), libraryRows())
 	for i, r := range rows {
 		if r.sameAs != "" {
 			rows[i].inherit(rows[slices.IndexFunc(rows, func(first row) bool { return first.Name == r.sameAs })])

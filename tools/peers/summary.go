@@ -36,6 +36,7 @@ var domains = map[string][]workload{
 	"kv": {
 		{"kv-put-1", "put, 1 client"},
 		{"kv-put-64 kv-set-64", "put"},
+		{"sustained-put", "put, 20 s without a pause"},
 		{"tls-kv", "put, TLS and JWT"},
 		{"slow-kv", "put, fsync of 1 ms"},
 		{"slow-lone", "put, 1 client, fsync of 1 ms"},
@@ -68,6 +69,7 @@ var domains = map[string][]workload{
 	},
 	"stream": {
 		{"stream-64 stream-xadd-64", "append to separate streams"},
+		{"sustained-append", "append to separate streams, 20 s without a pause"},
 		{"stream-one-log", "append to one stream, Go SDK"},
 		{"stream-xadd-100 stream-batch", "append in batches of 100, 1 client"},
 		{"stream-read", "read in order, 1 client"},

@@ -17,7 +17,7 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 80 minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 90 minutes); arguments after -- go to tools/peers
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:
@@ -28,6 +28,14 @@ tasks:
           micromamba create -y -q -p "$redis" -c conda-forge redis-server=8.8
         fi
         PATH="$redis/bin:$PATH" .task/bin/peers {{.CLI_ARGS}}
+
+  gen:profile:
+    desc: Record the CPU profile that guides the compiler in a release's fitzd (about 2 minutes)
+    vars:
+      ROWS: pair,pair-64,renew-16,watch,notice-50,call-50,kv-put-64,kv-one-keyspace,kv-read,queue-sync,queue-send-64,stream-64,stream-read,commit-64
+    cmds:
+      - task: bench:peers
+        vars: {CLI_ARGS: "--train broker/cmd/fitzd/release.pgo --round 1s --largest 100000 --rows {{.ROWS}}"}
 
   bench:connectors:
     desc: Benchmark each connector beside its two ends alone (about 3 minutes); -- -scale 0.1 shortens it
