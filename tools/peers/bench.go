@@ -147,18 +147,22 @@ func (b *bench) attempt(l *load, c claim) (round, error) {
 	if err != nil {
 		return round{}, err
 	}
-	r.deferred, err = l.settle()
+	var delay time.Duration
+	if c.Durable {
+		delay = min(compactionDelay, r.Wall)
+	}
+	r.deferred, err = l.settle(delay)
 	return r, err
 }
 
 // settle waits for the work that a round has left in the server, and returns the CPU time that it took.
-func (l *load) settle() (time.Duration, error) {
+func (l *load) settle(delay time.Duration) (time.Duration, error) {
 	before, err := readClocks(l.server)
 	if err == nil && l.drain != nil {
 		err = l.drain()
 	}
 	if err == nil {
-		err = l.server.awaitIdle()
+		err = l.server.awaitIdleAfter(delay)
 	}
 	if err != nil {
 		return 0, err

@@ -161,7 +161,14 @@ func await(what string, done func() (bool, error)) error {
 }
 
 // awaitIdle lets a garbage collection end, which would take the core from the next side.
-func (s *server) awaitIdle() error {
+func (s *server) awaitIdle() error { return s.awaitIdleAfter(0) }
+
+// compactionDelay exceeds the pause in the writes after which Fitz begins its deferred compactions.
+const compactionDelay = 300 * time.Millisecond
+
+// awaitIdleAfter is awaitIdle for work that may begin only after a delay.
+func (s *server) awaitIdleAfter(delay time.Duration) error {
+	began := time.Now()
 	last, err := readClocks(s)
 	if err != nil {
 		return err
@@ -170,7 +177,7 @@ func (s *server) awaitIdle() error {
 		now, err := readClocks(s)
 		used := now.server - last.server
 		last = now
-		return used < pollInterval/20, err
+		return used < pollInterval/20 && now.wall.Sub(began) >= delay, err
 	})
 }
 

@@ -91,7 +91,7 @@ func (b *bench) stockUp(dial writerDialer, s *server, name string, n int) error 
 	if err != nil {
 		return err
 	}
-	return s.awaitIdle()
+	return s.awaitIdleAfter(compactionDelay)
 }
 
 // A transaction asks for the three requests with which KV and streams write. Its COMMIT is with sync.
