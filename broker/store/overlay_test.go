@@ -258,3 +258,21 @@ func TestPowerCutWhileADirectoryGetsItsOverlay(t *testing.T) {
 		expectRows(t, disk.Open, directory(survivor), want)
 	}
 }
+
+// ST-07: after one copy of a directory is copied over another, nothing tells whose log is the right one.
+func TestLogOfAnotherCopyIsRejected(t *testing.T) {
+	whole, _ := filled(t)
+	copies := []*vfs.MemFS{clone(whole, 100), clone(whole, 100)}
+	for i, files := range copies {
+		e := must(disk.Open(directory(files)))
+		write(t, e, 1, []byte{byte(i)})
+		must(readAll(e))
+	}
+	other := contents(copies[1])
+	replace(copies[0], logs(other)[0], other[logs(other)[0]])
+	_, err := disk.Open(directory(copies[0]))
+	expectRefused(t, err, logs(other)[0], "the same write")
+	if _, lost := salvaged(t, copies[0], false); !strings.Contains(lost, "the same write") {
+		t.Errorf("the salvage lists %q", lost)
+	}
+}

@@ -170,3 +170,27 @@ func TestSalvageOfAnOverwrittenKey(t *testing.T) {
 		}
 	}
 }
+
+// ST-16: a cluster's node may have acknowledged changes only in its Raft log, which the copy does not get.
+func TestSalvageOfANodeListsItsLog(t *testing.T) {
+	files := vfs.NewMem()
+	e := must(disk.Open(directory(files)))
+	apply(t, e, store.Batch{{Key: store.MemberKey()}})
+	must(readAll(e))
+	if _, lost := salvaged(t, files, false); !strings.Contains(lost, "cluster init --recover") {
+		t.Errorf("the salvage lists %q", lost)
+	}
+}
+
+// ST-16: when the tables' count of writes is lost, the writes before the logs are still in the tables.
+func TestSalvageWithoutTheCountListsNoWrites(t *testing.T) {
+	files, want := filled(t)
+	e := must(disk.Open(directory(files)))
+	write(t, e, 99, []byte("value"))
+	await(t, "the compaction", func() bool { return !e.Rest() })
+	must(readAll(e))
+	flipIn(t, files, ".sst", []byte(want[string(keyOf(0))]))
+	if _, lost := salvaged(t, files, false); lost == "" || strings.Contains(lost, "in the logs") {
+		t.Errorf("the salvage lists %q", lost)
+	}
+}

@@ -66,8 +66,10 @@ type hole struct {
 	mayHold   func(key []byte) bool // false only for a key that the table does not have
 }
 
-func (h hole) hides(key []byte, sequence uint64) bool {
-	return sequence < h.sequence && bytes.Compare(h.low, key) <= 0 && bytes.Compare(key, h.high) <= 0 && h.mayHold(key)
+func (h hole) hides(key []byte, sequence uint64) bool { return sequence < h.sequence && h.mayHave(key) }
+
+func (h hole) mayHave(key []byte) bool {
+	return bytes.Compare(h.low, key) <= 0 && bytes.Compare(key, h.high) <= 0 && h.mayHold(key)
 }
 
 func (s Salvage) copy(source, to *engine) (err error) {
@@ -140,6 +142,9 @@ func (s *salvaging) copyRows(to *engine) error {
 	var batch store.Batch
 	var size int
 	err := s.pile.each(func(key, value []byte, sequence uint64) error {
+		if bytes.Equal(key, store.MemberKey()) {
+			s.Lost("the cluster's log, with any acknowledged change that this node had not applied; fitzd cluster init --recover applies them")
+		}
 		if key[0] == 0 && !store.IsMigrationKey(key) {
 			return nil
 		}

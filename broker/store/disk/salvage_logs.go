@@ -58,10 +58,13 @@ func (s *salvaging) readLogs(synced uint64) error {
 	if err != nil {
 		return err
 	}
+	if err := overlay.CheckNames(s.source.FS, s.source.dbDir()); err != nil {
+		s.Lost(fmt.Sprintf("the order of the latest writes, so their keys may have other values: %v", err))
+	}
 	slices.Sort(numbers)
 	numbers = append(numbers, max(synced, s.lastWrite)+1)
 	next := s.lastWrite + 1
-	if slices.ContainsFunc(s.holes, func(h hole) bool { return h.hides(tallyKey, 0) }) { // the tables have come further than they tell
+	if slices.ContainsFunc(s.holes, func(h hole) bool { return h.mayHave(tallyKey) }) { // the tables have come further than they tell
 		next = numbers[0]
 	}
 	for _, number := range numbers {

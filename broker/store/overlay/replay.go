@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"iter"
 	"slices"
@@ -27,6 +28,9 @@ func replay(fs vfs.FS, dir string, after uint64, add func(number uint64, write [
 	if err != nil {
 		return found, err
 	}
+	if err := findRivals(names); err != nil {
+		return found, err
+	}
 	for i, name := range names {
 		if i+1 < len(names) && names[i+1].first <= after+1 { // it is drained
 			continue
@@ -45,6 +49,26 @@ func replay(fs vfs.FS, dir string, after uint64, add func(number uint64, write [
 		}
 	}
 	return found, nil
+}
+
+// findRivals returns an error if two logs begin with the same write. Nothing tells which one the tables belong to.
+func findRivals(names []logName) error {
+	for i := 1; i < len(names); i++ {
+		if names[i-1].first == names[i].first {
+			return fmt.Errorf("%s and %s begin with the same write, as after copying one data directory over another",
+				names[i-1], names[i])
+		}
+	}
+	return nil
+}
+
+// CheckNames returns an error if the logs of a directory cannot be listed, or cannot all be its own.
+func CheckNames(fs vfs.FS, dir string) error {
+	names, err := listLogs(fs, dir)
+	if err != nil {
+		return err
+	}
+	return findRivals(names)
 }
 
 // Salvage calls take for every intact write in the logs of a directory, in order. The tables may have some of them.
