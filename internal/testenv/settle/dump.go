@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 )
 
 // blockedStates are the prefixes of the states in which a goroutine waits for the network, a clock or another goroutine.
@@ -27,10 +28,10 @@ var dump = struct {
 func allIdle(inputReaders []string) bool {
 	dump.Lock()
 	defer dump.Unlock()
-	n := runtime.Stack(dump.buffer, true)
+	n := dumpStacks(dump.buffer)
 	for n == len(dump.buffer) {
 		dump.buffer = make([]byte, 2*n)
-		n = runtime.Stack(dump.buffer, true)
+		n = dumpStacks(dump.buffer)
 	}
 	for stack := range bytes.SplitSeq(dump.buffer[:n], []byte("\n\n")) {
 		if !isIdle(stack, inputReaders) {
@@ -38,6 +39,20 @@ func allIdle(inputReaders []string) bool {
 		}
 	}
 	return true
+}
+
+// stallLimit is how long a blocking system call may delay a dump.
+const stallLimit = 250 * time.Millisecond
+
+// dumpStacks writes the stacks of all goroutines to buffer, and returns their size.
+//
+// When Go 1.26 stops the world, it misses a goroutine that is just entering a system call, such as a read of standard
+// input on Windows. It then waits for that call or for its monitor thread, which takes up to two minutes unless a timer
+// is due. A program in virtual time has no timers, so this sets one.
+func dumpStacks(buffer []byte) int {
+	wakeMonitor := time.AfterFunc(stallLimit, func() {})
+	defer wakeMonitor.Stop()
+	return runtime.Stack(buffer, true)
 }
 
 // isIdle classifies one stack, which starts like "goroutine 7 [select, 2 minutes]:".
