@@ -193,3 +193,22 @@ func TestPatternThatMatchesNoTestFails(t *testing.T) {
 		t.Errorf("the run ended with %v", err)
 	}
 }
+
+// go test attributes the stacks to the parallel test that ended last, and only then reports that test's result.
+func TestStacksOfATimeoutAreReported(t *testing.T) {
+	for _, result := range []string{"pass", "skip"} {
+		var out strings.Builder
+		p := printer{command: command{dir: ".", out: &out}, times: budget.Times{}}
+		err := p.read(strings.NewReader(`{"Action":"output","Package":"a","Test":"TestA","Output":"x.go:1: reason\n"}
+{"Action":"output","Package":"a","Test":"TestA","Output":"--- ` + strings.ToUpper(result) + `: TestA (0.00s)\n"}
+{"Action":"output","Package":"a","Test":"TestA","Output":"panic: test timed out\n"}
+{"Action":"output","Package":"a","Test":"TestA","Output":"goroutine 1\n"}
+{"Action":"` + result + `","Package":"a","Test":"TestA"}
+{"Action":"fail","Package":"a"}
+`))
+		got := strings.TrimPrefix(out.String(), "left out: a TestA: reason\n")
+		if err != nil || !strings.HasPrefix(got, "panic: test timed out\ngoroutine 1\nrepeat:") {
+			t.Errorf("after a %s: %v\n%s", result, err, &out)
+		}
+	}
+}

@@ -32,6 +32,7 @@ type printer struct {
 	command
 	call
 	held   map[string][]event // by package: the output of tests that are still running, and of the package itself
+	ended  map[string]bool    // by package: a test's result was printed, and its event has yet to come
 	failed []string           // packages for which a command was printed
 	empty  []string           // packages whose tests were all filtered out
 
@@ -44,12 +45,13 @@ type printer struct {
 
 func (p *printer) read(events io.Reader) error {
 	p.held, p.skipped, p.resumed = map[string][]event{}, map[string][]string{}, map[string]time.Time{}
+	p.ended = map[string]bool{}
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
 		var e event
 		if json.Unmarshal(line, &e) == nil {
-			p.handle(e)
+			p.handle(p.attribute(e))
 		} else {
 			_, _ = p.out.Write(line)
 		}
@@ -65,6 +67,20 @@ var (
 	progress = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME)|\s*--- SKIP)`)
 	logStart = regexp.MustCompile(`(?m)^\s*\S+\.go:\d+: (left out: )?`)
 )
+
+// attribute gives output that follows a test's pass or skip to the package. go test gives it to that test, whose output
+// is dropped, even if it is the stack dump of a timeout or a crash.
+func (p *printer) attribute(e event) event {
+	switch {
+	case e.Action != "output":
+		delete(p.ended, e.Package)
+	case strings.HasPrefix(e.Output, "--- PASS: "+e.Test+" ("), strings.HasPrefix(e.Output, "--- SKIP: "+e.Test+" ("):
+		p.ended[e.Package] = true
+	case p.ended[e.Package]:
+		e.Test = ""
+	}
+	return e
+}
 
 func (p *printer) handle(e event) {
 	switch e.Action {
