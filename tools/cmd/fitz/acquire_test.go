@@ -111,12 +111,15 @@ func TestInterruptedWait(t *testing.T) {
 	url := tcpURL(startBroker(t))
 	c := other(t, url)
 	taken := take(t, c, leased, "x")
-	p := runFitz(t, "exit:0", command(url, "--ttl", "30s", "--wait", "30s")...)
+	const wait = 30 * time.Second
+	began := time.Now()
+	p := runFitz(t, "exit:0", command(url, "--ttl", "30s", "--wait", wait.String())...)
 	awaitWaiters(t, c, 1)
 	p.signal(syscall.SIGINT)
 	p.expectExit(128 + int(syscall.SIGINT))
-	if got := query(t, c, leased); got.PendingWaiters != 0 {
-		t.Fatalf("%+v", got)
+	awaitWaiters(t, c, 0) // the broker may learn of the exit after this test does
+	if time.Since(began) >= wait {
+		t.Fatal("the wait expired instead of being cancelled")
 	}
 	give(t, taken)
 	if got := query(t, c, leased); got.Held {
