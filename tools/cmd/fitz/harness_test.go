@@ -56,7 +56,9 @@ func TestMain(m *testing.M) {
 	}
 	// The guard of a command that a test ran in this process is waited for until the process exits.
 	const awaitGuard = "github.com/fitzwire/fitz/tools/internal/cli/job.(*guard).prepare.func1"
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(awaitGuard))
+	// Wine may never return from sending a signal to a process that is exiting.
+	const sendEvent = "github.com/fitzwire/fitz/internal/testenv/console.runHandlers"
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(awaitGuard), goleak.IgnoreAnyFunction(sendEvent))
 }
 
 // play is what a command does that fitz runs. Each announces on stdout that it runs.

@@ -170,10 +170,11 @@ func TestInterruptedWhileNobodyReads(t *testing.T) {
 	reader := s.start("stream read stream://r/a/k")
 	reader.line("x")
 	ended := make(chan error, 1)
+	reader.ended = true // the cleanup must not wait too
+	defer func() { _ = reader.cmd.Process.Kill() }()
 	go func() { ended <- reader.cmd.Wait() }()
 	poll(t, "its end", func() bool {
 		_ = sendSignal(reader.cmd.Process, os.Interrupt) // it may have ended
 		return len(ended) > 0
 	})
-	reader.ended = true
 }
