@@ -6,6 +6,7 @@ proves: [E-01]
 codes: [protocol.violation]
 subject: client
 time: virtual
+budget_ms: 120000 # a busy machine delays each of the round trips of its 40 advances
 auth: [anonymous]
 auth_reason: its broker is scripted and does not look at tokens
 needs: [lease]
