@@ -85,6 +85,11 @@ case ${1:---check} in
     echo "wine.sh: Wine did not start; see $WINEPREFIX/boot.log" >&2
     exit 1
   fi
-  FITZ_TEST_PROGRAMS="Z:$programs" exec wine "$@"
+  export FITZ_TEST_PROGRAMS="Z:$programs"
+  # Debian's Wine has no preloader to reserve the page at 0x7ffe0000, which every Windows process needs. Linux puts the
+  # heap at a random address in a range that includes it, so one start in thousands would fail.
+  if setarch -R true 2>/dev/null; then exec setarch -R wine "$@"; fi
+  echo 'wine.sh: setarch -R failed, so a process may rarely fail to start with "Internal error"' >&2
+  exec wine "$@"
   ;;
 esac
