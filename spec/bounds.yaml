@@ -52,6 +52,30 @@ bounds:
     {default: 16384, unit: "bytes", scope: "WebSocket upgrade", chosen_by: peer, operator_may_change: true, reaction: close,
      beyond: "431 and close",
      because: "an unauthenticated peer must not choose how much the broker buffers"}
+  http_body_bytes_max:
+    {default: 1048576, unit: "bytes of JSON", scope: "HTTP request", chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "413 and close",
+     because: "a JSON body is held whole; larger payloads are uploaded as raw bodies"}
+  http_bodies_total_bytes_max:
+    {default: 67108864, unit: "bytes of HTTP bodies in memory", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "503 with Retry-After",
+     because: "per-request limits alone do not protect the broker's memory"}
+  http_json_depth_max:
+    {default: 64, unit: "nested arrays and objects", scope: "HTTP request", chosen_by: peer, reaction: close,
+     beyond: "400",
+     because: "a peer must not choose how deep a parser recurses"}
+  http_wait_ms_max:
+    {default: 300000, least: 30000, unit: "ms of a wait or an RPC timeout", scope: "HTTP request", chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "400",
+     because: "a waiting request occupies a connection, and has no heartbeat that shows its client to be alive"}
+  http_idle_ms:
+    {default: 75000, least: 1000, unit: "ms without a request", scope: "HTTP connection", chosen_by: peer, operator_may_change: true, reaction: close,
+     beyond: "close",
+     because: "an idle connection counts for connections_max"}
+  http_event_keepalive_ms:
+    {default: 15000, least: 100, unit: "ms without an event", scope: "HTTP event stream", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "send a comment",
+     because: "proxies close a silent response"}
   connections_max:
     {default: 10000, unit: "connections, and sessions whose leases outlast theirs", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: pause,
      beyond: "stop accepting; new connections wait in the listen backlog",

@@ -51,6 +51,8 @@ settings:
   hello:              {type: hello, default: immediate, flag: hello, env: FITZ_HELLO, doc: "When SERVER_HELLO is sent: immediate, delayed(ms) or off."}
   insecure_anonymous: {type: bool, default: false, flag: insecure-anonymous, env: FITZ_INSECURE_ANONYMOUS, doc: Allow anonymous listeners on addresses other than loopback.}
   websocket_origins:  {type: list, flag: websocket-origin, env: FITZ_WEBSOCKET_ORIGINS, aliases: [FITZ_WS_ALLOWED_ORIGINS], doc: Origins from which a browser may connect.}
+  http_api:           {type: bool, default: false, flag: http-api, env: FITZ_HTTP_API, doc: "Serve the HTTP API under /v1/ on WebSocket listeners without their own setting."}
+  http_api_hosts:     {type: list, flag: http-api-host, env: FITZ_HTTP_API_HOSTS, doc: "Host names, besides localhost, under which an anonymous listener serves the HTTP API."}
   storage:            {type: enum, values: [local, memory], default: local, flag: storage, env: FITZ_STORAGE, aliases: [FITZ_STORAGE_MODE], doc: "Where KV data, queues, streams and schedules are stored: in data_dir (local) or only in memory."}
   data_dir:           {type: path, flag: data-dir, env: FITZ_DATA_DIR, aliases: [FITZ_STORAGE_PATH], doc: "Directory of the data. Without it, STATE_DIRECTORY of systemd, else ./fitz-data."}
   storage_quota:      {type: text_map, flag: storage-quota, env: FITZ_STORAGE_QUOTA, doc: "Storage quota by family number, such as 2=10GiB. The name default applies to all other families, and the value off means no quota."}

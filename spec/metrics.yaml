@@ -19,6 +19,7 @@ metrics:
     - {name: fitz_accept_failures_total, type: counter, labels: [listener], doc: "Failed accept calls, for example when file descriptors run out."}
     - {name: fitz_preauth_evictions_total, type: counter, labels: [bound], doc: "Connections evicted before their first complete record, by the limit reached."}
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because the peer did not read or close."}
+    - {name: fitz_http_requests_total, type: counter, labels: [status], doc: "Requests to the HTTP API, by response status."}
     - {name: fitz_log_dropped_lines_total, type: counter, doc: "Log lines dropped because the reader was gone or too slow."}
     - {name: fitz_upgrade_refusals_total, type: counter, labels: [reason], doc: "Rejected WebSocket upgrades, by reason origin or handshake."}
     - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Admin requests rejected before routing, by reason host, origin, token or role."}

@@ -36,6 +36,20 @@ const (
 	RecordsPerFrameMax = 256
 	// HTTPHeaderBytesMax: bytes, per WebSocket upgrade. An operator may change it. Beyond it: 431 and close.
 	HTTPHeaderBytesMax = 16384
+	// HTTPBodyBytesMax: bytes of JSON, per HTTP request. An operator may change it. Beyond it: 413 and close.
+	HTTPBodyBytesMax = 1048576
+	// HTTPBodiesTotalBytesMax: bytes of HTTP bodies in memory, per broker. An operator may change it. Beyond it: 503 with
+	// Retry-After.
+	HTTPBodiesTotalBytesMax = 67108864
+	// HTTPJSONDepthMax: nested arrays and objects, per HTTP request. Beyond it: 400.
+	HTTPJSONDepthMax = 64
+	// HTTPWaitMsMax: ms of a wait or an RPC timeout, per HTTP request. An operator may change it. Beyond it: 400.
+	HTTPWaitMsMax = 300000
+	// HTTPIdleMs: ms without a request, per HTTP connection. An operator may change it. Beyond it: close.
+	HTTPIdleMs = 75000
+	// HTTPEventKeepaliveMs: ms without an event, per HTTP event stream. An operator may change it. Beyond it: send a
+	// comment.
+	HTTPEventKeepaliveMs = 15000
 	// ConnectionsMax: connections, and sessions whose leases outlast theirs, per broker. An operator may change it. Beyond
 	// it: stop accepting; new connections wait in the listen backlog.
 	ConnectionsMax = 10000
@@ -991,6 +1005,12 @@ var All = []Bound{
 	{Name: "inbound_total_bytes_max", Default: InboundTotalBytesMax, Least: 1, Unit: "receive buffer bytes", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop reading the sessions with the largest partial messages until usage drops", Because: "per-session limits alone do not protect the broker's memory"},
 	{Name: "records_per_frame_max", Default: RecordsPerFrameMax, Unit: "records", Scope: "transport message", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `bad frame`", Because: "boundaries of all records are checked before the first is executed"},
 	{Name: "http_header_bytes_max", Default: HTTPHeaderBytesMax, Least: 1, Unit: "bytes", Scope: "WebSocket upgrade", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "431 and close", Because: "an unauthenticated peer must not choose how much the broker buffers"},
+	{Name: "http_body_bytes_max", Default: HTTPBodyBytesMax, Least: 1, Unit: "bytes of JSON", Scope: "HTTP request", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "413 and close", Because: "a JSON body is held whole; larger payloads are uploaded as raw bodies"},
+	{Name: "http_bodies_total_bytes_max", Default: HTTPBodiesTotalBytesMax, Least: 1, Unit: "bytes of HTTP bodies in memory", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "503 with Retry-After", Because: "per-request limits alone do not protect the broker's memory"},
+	{Name: "http_json_depth_max", Default: HTTPJSONDepthMax, Unit: "nested arrays and objects", Scope: "HTTP request", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "400", Because: "a peer must not choose how deep a parser recurses"},
+	{Name: "http_wait_ms_max", Default: HTTPWaitMsMax, Least: 30000, Unit: "ms of a wait or an RPC timeout", Scope: "HTTP request", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "400", Because: "a waiting request occupies a connection, and has no heartbeat that shows its client to be alive"},
+	{Name: "http_idle_ms", Default: HTTPIdleMs, Least: 1000, Unit: "ms without a request", Scope: "HTTP connection", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close", Because: "an idle connection counts for connections_max"},
+	{Name: "http_event_keepalive_ms", Default: HTTPEventKeepaliveMs, Least: 100, Unit: "ms without an event", Scope: "HTTP event stream", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "send a comment", Because: "proxies close a silent response"},
 	{Name: "connections_max", Default: ConnectionsMax, Least: 1, Unit: "connections, and sessions whose leases outlast theirs", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionPause, Beyond: "stop accepting; new connections wait in the listen backlog", Because: "closing after accepting would look like a rejected JWT (C-26)"},
 	{Name: "connections_per_address_max", Default: ConnectionsPerAddressMax, Unit: "connections as for connections_max, 0 for no limit", Scope: "address", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "the new connection is reset", Because: "one peer must not use up all slots; by default it may, because a whole fleet may connect through one proxy"},
 	{Name: "admin_connections_max", Default: AdminConnectionsMax, Unit: "connections", Scope: "admin interface", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest of them is closed", Because: "a health check must get through while others hold connections"},

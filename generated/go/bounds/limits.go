@@ -15,6 +15,11 @@ type Limits struct {
 	PreauthPerAddressMax               int64 // the same, per remote address
 	InboundTotalBytesMax               int64 // receive buffer bytes
 	HTTPHeaderBytesMax                 int64 // bytes
+	HTTPBodyBytesMax                   int64 // bytes of JSON
+	HTTPBodiesTotalBytesMax            int64 // bytes of HTTP bodies in memory
+	HTTPWaitMsMax                      int64 // ms of a wait or an RPC timeout
+	HTTPIdleMs                         int64 // ms without a request
+	HTTPEventKeepaliveMs               int64 // ms without an event
 	ConnectionsMax                     int64 // connections, and sessions whose leases outlast theirs
 	ConnectionsPerAddressMax           int64 // connections as for connections_max, 0 for no limit
 	QUICHandshakesMax                  int64 // handshakes in progress, each of which also counts for connections_max
@@ -215,6 +220,11 @@ func Default() Limits {
 		PreauthPerAddressMax:               PreauthPerAddressMax,
 		InboundTotalBytesMax:               InboundTotalBytesMax,
 		HTTPHeaderBytesMax:                 HTTPHeaderBytesMax,
+		HTTPBodyBytesMax:                   HTTPBodyBytesMax,
+		HTTPBodiesTotalBytesMax:            HTTPBodiesTotalBytesMax,
+		HTTPWaitMsMax:                      HTTPWaitMsMax,
+		HTTPIdleMs:                         HTTPIdleMs,
+		HTTPEventKeepaliveMs:               HTTPEventKeepaliveMs,
 		ConnectionsMax:                     ConnectionsMax,
 		ConnectionsPerAddressMax:           ConnectionsPerAddressMax,
 		QUICHandshakesMax:                  QUICHandshakesMax,
@@ -454,6 +464,16 @@ func (l *Limits) field(name string) *int64 {
 		return &l.InboundTotalBytesMax
 	case "http_header_bytes_max":
 		return &l.HTTPHeaderBytesMax
+	case "http_body_bytes_max":
+		return &l.HTTPBodyBytesMax
+	case "http_bodies_total_bytes_max":
+		return &l.HTTPBodiesTotalBytesMax
+	case "http_wait_ms_max":
+		return &l.HTTPWaitMsMax
+	case "http_idle_ms":
+		return &l.HTTPIdleMs
+	case "http_event_keepalive_ms":
+		return &l.HTTPEventKeepaliveMs
 	case "connections_max":
 		return &l.ConnectionsMax
 	case "connections_per_address_max":

@@ -53,6 +53,8 @@ type Broker struct {
 	// UnreadResetsTotal is fitz_unread_resets_total: closed connections that were reset because the peer did not read or
 	// close.
 	UnreadResetsTotal prometheus.Counter
+	// HTTPRequestsTotal is fitz_http_requests_total: requests to the HTTP API, by response status; labels: status.
+	HTTPRequestsTotal *prometheus.CounterVec
 	// LogDroppedLinesTotal is fitz_log_dropped_lines_total: log lines dropped because the reader was gone or too slow.
 	LogDroppedLinesTotal prometheus.Counter
 	// UpgradeRefusalsTotal is fitz_upgrade_refusals_total: rejected WebSocket upgrades, by reason origin or handshake;
@@ -84,6 +86,7 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		AcceptFailuresTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_accept_failures_total", Help: "Failed accept calls, for example when file descriptors run out."}, []string{"listener"}),
 		PreauthEvictionsTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_preauth_evictions_total", Help: "Connections evicted before their first complete record, by the limit reached."}, []string{"bound"}),
 		UnreadResetsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
+		HTTPRequestsTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_http_requests_total", Help: "Requests to the HTTP API, by response status."}, []string{"status"}),
 		LogDroppedLinesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Log lines dropped because the reader was gone or too slow."}),
 		UpgradeRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "Rejected WebSocket upgrades, by reason origin or handshake."}, []string{"reason"}),
 		AdminRefusalsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin, token or role."}, []string{"reason"}),

@@ -544,6 +544,21 @@ var (
 		Doc:     "Origins from which a browser may connect.",
 		Aliases: []string{"FITZ_WS_ALLOWED_ORIGINS"},
 	}
+	SettingHTTPApi = Setting{
+		Name:    "http_api",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "http-api",
+		Env:     "FITZ_HTTP_API",
+		Doc:     "Serve the HTTP API under /v1/ on WebSocket listeners without their own setting.",
+	}
+	SettingHTTPApiHosts = Setting{
+		Name: "http_api_hosts",
+		Type: "list",
+		Flag: "http-api-host",
+		Env:  "FITZ_HTTP_API_HOSTS",
+		Doc:  "Host names, besides localhost, under which an anonymous listener serves the HTTP API.",
+	}
 	SettingStorage = Setting{
 		Name:    "storage",
 		Type:    "enum",
@@ -749,6 +764,8 @@ var All = []Setting{
 	SettingHello,
 	SettingInsecureAnonymous,
 	SettingWebsocketOrigins,
+	SettingHTTPApi,
+	SettingHTTPApiHosts,
 	SettingStorage,
 	SettingDataDir,
 	SettingStorageQuota,

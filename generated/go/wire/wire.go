@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xdadf3daf21b46319
+	SpecFingerprint uint64 = 0x5a500dce0430c801
 	HelloVersion           = 1
 )
 

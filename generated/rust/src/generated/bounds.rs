@@ -37,6 +37,24 @@ pub const RECORDS_PER_FRAME_MAX: u64 = 256;
 /// Bytes, per WebSocket upgrade.
 pub const HTTP_HEADER_BYTES_MAX: u64 = 16384;
 
+/// Bytes of JSON, per HTTP request.
+pub const HTTP_BODY_BYTES_MAX: u64 = 1048576;
+
+/// Bytes of HTTP bodies in memory, per broker.
+pub const HTTP_BODIES_TOTAL_BYTES_MAX: u64 = 67108864;
+
+/// Nested arrays and objects, per HTTP request.
+pub const HTTP_JSON_DEPTH_MAX: u64 = 64;
+
+/// Ms of a wait or an RPC timeout, per HTTP request.
+pub const HTTP_WAIT_MS_MAX: u64 = 300000;
+
+/// Ms without a request, per HTTP connection.
+pub const HTTP_IDLE_MS: u64 = 75000;
+
+/// Ms without an event, per HTTP event stream.
+pub const HTTP_EVENT_KEEPALIVE_MS: u64 = 15000;
+
 /// Connections, and sessions whose leases outlast theirs, per broker.
 pub const CONNECTIONS_MAX: u64 = 10000;
 

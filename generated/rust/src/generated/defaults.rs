@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.4.0";
-pub const SPEC_FINGERPRINT: u64 = 0xdadf3daf21b46319;
+pub const SPEC_FINGERPRINT: u64 = 0x5a500dce0430c801;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -36,6 +36,24 @@ export const recordsPerFrameMax = 256;
 /** Bytes, per WebSocket upgrade. */
 export const httpHeaderBytesMax = 16384;
 
+/** Bytes of JSON, per HTTP request. */
+export const httpBodyBytesMax = 1048576;
+
+/** Bytes of HTTP bodies in memory, per broker. */
+export const httpBodiesTotalBytesMax = 67108864;
+
+/** Nested arrays and objects, per HTTP request. */
+export const httpJsonDepthMax = 64;
+
+/** Ms of a wait or an RPC timeout, per HTTP request. */
+export const httpWaitMsMax = 300000;
+
+/** Ms without a request, per HTTP connection. */
+export const httpIdleMs = 75000;
+
+/** Ms without an event, per HTTP event stream. */
+export const httpEventKeepaliveMs = 15000;
+
 /** Connections, and sessions whose leases outlast theirs, per broker. */
 export const connectionsMax = 10000;
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0xdadf3daf21b46319n;
+export const specFingerprint = 0x5a500dce0430c801n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

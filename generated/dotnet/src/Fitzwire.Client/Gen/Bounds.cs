@@ -43,6 +43,24 @@ internal static class Bounds
     /// <summary>Bytes, per WebSocket upgrade.</summary>
     public const int HttpHeaderBytesMax = 16384;
 
+    /// <summary>Bytes of JSON, per HTTP request.</summary>
+    public const int HttpBodyBytesMax = 1048576;
+
+    /// <summary>Bytes of HTTP bodies in memory, per broker.</summary>
+    public const int HttpBodiesTotalBytesMax = 67108864;
+
+    /// <summary>Nested arrays and objects, per HTTP request.</summary>
+    public const int HttpJsonDepthMax = 64;
+
+    /// <summary>Ms of a wait or an RPC timeout, per HTTP request.</summary>
+    public const int HttpWaitMsMax = 300000;
+
+    /// <summary>Ms without a request, per HTTP connection.</summary>
+    public const int HttpIdleMs = 75000;
+
+    /// <summary>Ms without an event, per HTTP event stream.</summary>
+    public const int HttpEventKeepaliveMs = 15000;
+
     /// <summary>Connections, and sessions whose leases outlast theirs, per broker.</summary>
     public const int ConnectionsMax = 10000;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0xdadf3daf21b46319;
+    public const ulong SpecFingerprint = 0x5a500dce0430c801;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -41,6 +41,24 @@ RECORDS_PER_FRAME_MAX: Final = 256
 HTTP_HEADER_BYTES_MAX: Final = 16384
 """Bytes, per WebSocket upgrade."""
 
+HTTP_BODY_BYTES_MAX: Final = 1048576
+"""Bytes of JSON, per HTTP request."""
+
+HTTP_BODIES_TOTAL_BYTES_MAX: Final = 67108864
+"""Bytes of HTTP bodies in memory, per broker."""
+
+HTTP_JSON_DEPTH_MAX: Final = 64
+"""Nested arrays and objects, per HTTP request."""
+
+HTTP_WAIT_MS_MAX: Final = 300000
+"""Ms of a wait or an RPC timeout, per HTTP request."""
+
+HTTP_IDLE_MS: Final = 75000
+"""Ms without a request, per HTTP connection."""
+
+HTTP_EVENT_KEEPALIVE_MS: Final = 15000
+"""Ms without an event, per HTTP event stream."""
+
 CONNECTIONS_MAX: Final = 10000
 """Connections, and sessions whose leases outlast theirs, per broker."""
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0xDADF3DAF21B46319
+SPEC_FINGERPRINT: Final = 0x5A500DCE0430C801
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
