@@ -57,15 +57,15 @@ bounds:
      beyond: "413 and close",
      because: "a JSON body is held whole; larger payloads are uploaded as raw bodies"}
   http_bodies_total_bytes_max:
-    {default: 67108864, unit: "bytes of HTTP bodies in memory", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: close,
+    {default: 67108864, unit: "bytes of HTTP bodies in memory", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "503 with Retry-After",
      because: "per-request limits alone do not protect the broker's memory"}
   http_json_depth_max:
-    {default: 64, unit: "nested arrays and objects", scope: "HTTP request", chosen_by: peer, reaction: close,
+    {default: 64, unit: "nested arrays and objects", scope: "HTTP request", chosen_by: peer, reaction: refuse,
      beyond: "400",
      because: "a peer must not choose how deep a parser recurses"}
   http_wait_ms_max:
-    {default: 300000, least: 30000, unit: "ms of a wait or an RPC timeout", scope: "HTTP request", chosen_by: peer, operator_may_change: true, reaction: close,
+    {default: 300000, least: 30000, unit: "ms of a wait or an RPC timeout", scope: "HTTP request", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "400",
      because: "a waiting request occupies a connection, and has no heartbeat that shows its client to be alive"}
   http_idle_ms:

@@ -17,9 +17,9 @@ errors:
   KV_TRANSACTION_NOT_FOUND: {code: 1001, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the transaction is unknown, finished, timed out or another session's"}
   KV_INVALID_MODE: {code: 1002, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "mode or persistence byte not 0 or 1"}
   KV_KEY_NOT_FOUND: {code: 1003, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "reserved; GET reports absence as success"}
-  KV_ISOLATION_CONFLICT: {code: 1004, domain: kv, retry: backoff, outcome: rejected, class: KvError, doc: "another read-write transaction holds the route"}
+  KV_ISOLATION_CONFLICT: {code: 1004, domain: kv, retry: backoff, outcome: rejected, class: KvError, http_status: 409, doc: "another read-write transaction holds the route"}
   KV_WRITE_IN_READONLY: {code: 1005, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "write in a read-only transaction"}
-  KV_KEY_EXISTS: {code: 1006, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "INSERT on a present key; the transaction stays usable"}
+  KV_KEY_EXISTS: {code: 1006, domain: kv, retry: never, outcome: rejected, class: KvError, http_status: 409, doc: "INSERT on a present key; the transaction stays usable"}
   KV_INVALID_ROUTE: {code: 1007, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "invalid route or range, another transaction's route, malformed request or size limit"}
   KV_REALM_MISMATCH: {code: 1008, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "reserved; this broker never sends it"}
   KV_BACKEND_ERROR: {code: 1009, domain: kv, retry: never, outcome: unknown, class: KvError, doc: "storage failure; the request may have been applied"}
@@ -28,11 +28,11 @@ errors:
   KV_INVALID_SUBSCRIPTION_PATTERN: {code: 1012, domain: kv, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the pattern is invalid"}
   KV_SUBSCRIPTION_LIMIT: {code: 1013, domain: kv, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   KV_BUSY: {code: 1014, domain: kv, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or transaction table full"}
-  KV_VERSION_CONFLICT: {code: 1015, domain: kv, retry: never, outcome: rejected, class: KvVersionConflict, doc: "the key does not have the expected version"}
-  KV_NOT_AN_INTEGER: {code: 1016, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the value is not a signed 64-bit decimal integer, or the sum would overflow"}
-  KV_HOLD_LOST: {code: 1017, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the held key has expired, or another client has written or removed it"}
-  STREAM_CONCURRENCY_CONFLICT: {code: 2001, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "expected offset is not the next offset"}
-  STREAM_SESSION_ALREADY_ACTIVE: {code: 2002, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "another append session holds the resource"}
+  KV_VERSION_CONFLICT: {code: 1015, domain: kv, retry: never, outcome: rejected, class: KvVersionConflict, http_status: 409, doc: "the key does not have the expected version"}
+  KV_NOT_AN_INTEGER: {code: 1016, domain: kv, retry: never, outcome: rejected, class: KvError, http_status: 409, doc: "the value is not a signed 64-bit decimal integer, or the sum would overflow"}
+  KV_HOLD_LOST: {code: 1017, domain: kv, retry: never, outcome: rejected, class: KvError, http_status: 409, doc: "the held key has expired, or another client has written or removed it"}
+  STREAM_CONCURRENCY_CONFLICT: {code: 2001, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "expected offset is not the next offset"}
+  STREAM_SESSION_ALREADY_ACTIVE: {code: 2002, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "another append session holds the resource"}
   STREAM_SESSION_NOT_FOUND: {code: 2003, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "unknown, foreign or finished append session"}
   STREAM_INVALID_READ_BOUND: {code: 2004, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "invalid continuation or read bound"}
   STREAM_RESOURCE_NOT_FOUND: {code: 2005, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "reserved; this broker never sends it"}
@@ -42,12 +42,12 @@ errors:
   STREAM_INVALID_SELECTOR: {code: 2010, domain: stream, retry: never, outcome: rejected, class: SelectorInvalid, doc: "selector or concrete route invalid, malformed request"}
   STREAM_SUBSCRIPTION_LIMIT: {code: 2011, domain: stream, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   STREAM_BACKEND_ERROR: {code: 2012, domain: stream, retry: never, outcome: unknown, class: StreamError, doc: "storage failure; the request may have been applied"}
-  STREAM_RECORD_TOO_LARGE: {code: 2013, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"}
+  STREAM_RECORD_TOO_LARGE: {code: 2013, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 413, doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"}
   STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or session table full"}
-  STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "the data was restored or replaced, so the reader's position is not valid"}
-  STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "records at the reader's position were removed, and it asked to fail then"}
-  STREAM_CONSUMER_NOT_FOUND: {code: 2017, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "no consumer feeds the queue"}
-  STREAM_CONSUMER_CONFLICT: {code: 2018, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "the queue has a consumer with another selector, filter or order"}
+  STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "the data was restored or replaced, so the reader's position is not valid"}
+  STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 410, doc: "records at the reader's position were removed, and it asked to fail then"}
+  STREAM_CONSUMER_NOT_FOUND: {code: 2017, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 404, doc: "no consumer feeds the queue"}
+  STREAM_CONSUMER_CONFLICT: {code: 2018, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "the queue has a consumer with another selector, filter or order"}
   STREAM_INVALID_SETTING: {code: 2019, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full"}
   NOTICE_INVALID_ROUTE: {code: 3001, domain: notice, retry: never, outcome: rejected, class: NoticeError, doc: "PUBLISH route or size invalid"}
   NOTICE_INVALID_PATTERN: {code: 3002, domain: notice, retry: never, outcome: rejected, class: SelectorInvalid, doc: "pattern invalid, malformed request"}
@@ -56,19 +56,19 @@ errors:
   NOTICE_BACKEND_ERROR: {code: 3005, domain: notice, retry: never, outcome: unknown, class: NoticeError, doc: "the request may have been applied"}
   NOTICE_BUSY: {code: 3006, domain: notice, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded and did not execute the request"}
   NOTICE_UNAUTHORIZED: {code: 3009, domain: notice, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
-  QUEUE_INVALID_TOKEN: {code: 4001, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "reservation token wrong"}
-  QUEUE_INFLIGHT_EXPIRED: {code: 4002, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "reservation expired"}
-  QUEUE_MESSAGE_NOT_FOUND: {code: 4003, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "unknown message or reserved by another session"}
-  QUEUE_NOT_FOUND: {code: 4004, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "no such queue"}
+  QUEUE_INVALID_TOKEN: {code: 4001, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "reservation token wrong"}
+  QUEUE_INFLIGHT_EXPIRED: {code: 4002, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "reservation expired"}
+  QUEUE_MESSAGE_NOT_FOUND: {code: 4003, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 404, doc: "unknown message or reserved by another session"}
+  QUEUE_NOT_FOUND: {code: 4004, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 404, doc: "no such queue"}
   QUEUE_FULL: {code: 4005, domain: queue, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "queue depth, waiter or mailbox limit reached"}
   QUEUE_BAD_REQUEST: {code: 4006, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "malformed, bad route, value out of range"}
   QUEUE_BACKEND_ERROR: {code: 4007, domain: queue, retry: never, outcome: unknown, class: QueueError, doc: "storage failure; the request may have been applied"}
   QUEUE_UNAUTHORIZED: {code: 4009, domain: queue, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
   QUEUE_INVALID_SUBSCRIPTION_PATTERN: {code: 4010, domain: queue, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the subscription pattern is invalid"}
   QUEUE_SUBSCRIPTION_LIMIT: {code: 4011, domain: queue, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
-  QUEUE_SEQUENCE_GAP: {code: 4012, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "the sequence is not the key's next one, or the key has expired"}
-  QUEUE_MESSAGE_NOT_WAITING: {code: 4013, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "the message is reserved or a dead letter"}
-  LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, doc: "another owner holds the lease, and no wait was requested"}
+  QUEUE_SEQUENCE_GAP: {code: 4012, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the sequence is not the key's next one, or the key has expired"}
+  QUEUE_MESSAGE_NOT_WAITING: {code: 4013, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the message is reserved or a dead letter"}
+  LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, http_status: 409, doc: "another owner holds the lease, and no wait was requested"}
   LEASE_INVALID_FENCE: {code: 5002, domain: lease, retry: never, outcome: rejected, class: LeaseFenced, doc: "right owner, wrong fencing token"}
   LEASE_EXPIRED: {code: 5003, domain: lease, retry: never, outcome: rejected, class: LeaseExpired, doc: "RENEW after expiry"}
   LEASE_NOT_FOUND: {code: 5004, domain: lease, retry: never, outcome: rejected, class: LeaseNotFound, doc: "not held, or not held by this owner"}
@@ -80,22 +80,22 @@ errors:
   LEASE_INVALID_SUBSCRIPTION_ROUTE: {code: 5010, domain: lease, retry: never, outcome: rejected, class: SelectorInvalid, doc: "invalid selector or malformed request in SUBSCRIBE or UNSUBSCRIBE"}
   LEASE_INVALID_LIST_CURSOR: {code: 5011, domain: lease, retry: immediate, outcome: rejected, class: CursorInvalid, doc: "invalid cursor; the message gives the reason"}
   LEASE_INVALID_LIST_PATTERN: {code: 5012, domain: lease, retry: never, outcome: rejected, class: SelectorInvalid, doc: "selector of 410 invalid"}
-  RPC_TIMEOUT: {code: 6001, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, doc: "the worker did not respond in time"}
-  RPC_WORKER_NOT_FOUND: {code: 6002, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, doc: "worker left or was closed during the call"}
+  RPC_TIMEOUT: {code: 6001, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, http_status: 504, doc: "the worker did not respond in time"}
+  RPC_WORKER_NOT_FOUND: {code: 6002, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, http_status: 502, doc: "worker left or was closed during the call"}
   RPC_BACKPRESSURE: {code: 6003, domain: rpc, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers"}
-  RPC_ROUTE_NOT_REGISTERED: {code: 6004, domain: rpc, retry: backoff, outcome: rejected, class: RpcError, doc: "no worker matches"}
+  RPC_ROUTE_NOT_REGISTERED: {code: 6004, domain: rpc, retry: backoff, outcome: rejected, class: RpcError, http_status: 404, doc: "no worker matches"}
   RPC_CORRELATION_NOT_FOUND: {code: 6005, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "reserved; this broker never sends it"}
-  RPC_INVALID_SEQUENCE: {code: 6006, domain: rpc, retry: never, outcome: unknown, class: RpcError, doc: "worker broke the frame sequence"}
+  RPC_INVALID_SEQUENCE: {code: 6006, domain: rpc, retry: never, outcome: unknown, class: RpcError, http_status: 502, doc: "worker broke the frame sequence"}
   RPC_DUPLICATE_CORRELATION: {code: 6007, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "uuid already live in the session"}
   RPC_WRONG_WORKER: {code: 6008, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "reserved; this broker never sends it"}
   RPC_UNAUTHORIZED: {code: 6009, domain: rpc, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
-  RPC_BACKEND_ERROR: {code: 6010, domain: rpc, retry: never, outcome: unknown, class: RpcError, doc: "malformed call, lost outcome, worker handler failure"}
+  RPC_BACKEND_ERROR: {code: 6010, domain: rpc, retry: never, outcome: unknown, class: RpcError, http_status: 502, doc: "malformed call, lost outcome, worker handler failure"}
   RPC_INVALID_ROUTE: {code: 6011, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "call route invalid or with wildcard"}
   RPC_INVALID_SUBSCRIPTION_PATTERN: {code: 6012, domain: rpc, retry: never, outcome: rejected, class: SelectorInvalid, doc: "worker pattern, credit or extension invalid"}
   RPC_SUBSCRIPTION_LIMIT: {code: 6013, domain: rpc, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   SCHEDULE_NOT_FOUND: {code: 7001, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "reserved; this broker never sends it"}
   SCHEDULE_INVALID_CRON: {code: 7002, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "the cron expression is invalid or never matches"}
-  SCHEDULE_LIMIT: {code: 7003, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "too many schedules"}
+  SCHEDULE_LIMIT: {code: 7003, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, http_status: 409, doc: "too many schedules"}
   SCHEDULE_PARSE_ERROR: {code: 7004, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "malformed request, invalid route or size limit"}
   SCHEDULE_INVALID_TARGET: {code: 7005, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "the queue or its options are invalid, or CREATE would remove a schedule's queue"}
   SCHEDULE_INVALID_SUBSCRIPTION_PATTERN: {code: 7006, domain: schedule, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the selector is invalid"}
@@ -107,11 +107,11 @@ errors:
   COMMIT_BAD_REQUEST: {code: 8001, domain: commit, retry: never, outcome: rejected, class: CommitError, doc: "malformed request, no parts, or an invalid lease route"}
   COMMIT_BUSY: {code: 8002, domain: commit, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded or full and did not execute the request"}
   COMMIT_BACKEND_ERROR: {code: 8003, domain: commit, retry: never, outcome: unknown, class: CommitError, doc: "storage failure; the request may have been applied"}
-  COMMIT_FENCED: {code: 8004, domain: commit, retry: never, outcome: rejected, class: LeaseFenced, doc: "the lease is not held with that fencing token in that broker lifetime"}
+  COMMIT_FENCED: {code: 8004, domain: commit, retry: never, outcome: rejected, class: LeaseFenced, http_status: 409, doc: "the lease is not held with that fencing token in that broker lifetime"}
   COMMIT_LEVEL_UNREACHABLE: {code: 8005, domain: commit, retry: never, outcome: rejected, class: LevelUnreachable, doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"}
   COMMIT_UNAUTHORIZED: {code: 8009, domain: commit, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the lease"}
-  REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, doc: "cancelled by CANCEL"}
-  STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, doc: "the stored data that the request needs is damaged"}
+  REQUEST_CANCELLED: {code: 9001, domain: session, carried_by: "reply of a waiting request", retry: never, outcome: rejected, class: RequestCancelled, http_status: 503, doc: "cancelled by CANCEL"}
+  STORAGE_CORRUPT: {code: 9002, domain: session, carried_by: "reply of a request that reads stored data", retry: never, outcome: rejected, class: StorageCorrupt, http_status: 500, doc: "the stored data that the request needs is damaged"}
   SUB_SLOW_CONSUMER: {code: 9101, domain: session, carried_by: "SUB_ENDED", retry: immediate, class: SubscriptionLost, doc: "the subscriber did not read its notifications fast enough"}
   SUB_BROKER_ERROR: {code: 9102, domain: session, carried_by: "SUB_ENDED", retry: backoff, class: SubscriptionLost, doc: "a domain failed or was stopped (E-12) and dropped the registration"}
   GOAWAY_SHUTDOWN: {code: 9201, domain: session, carried_by: "GOAWAY", retry: reconnect, class: ConnectionDraining, doc: "the broker is shutting down"}
@@ -123,12 +123,12 @@ errors:
   TOKEN_FAMILY_UNKNOWN: {code: 9207, domain: session, carried_by: "GOAWAY", retry: reauth, outcome: rejected, class: AuthError, doc: "the JWT has a valid signature, but its identity maps to no family"}
   ATTACHMENT_BAD_REQUEST: {code: 10001, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "malformed request, invalid route, a block out of order, or a payload that its message cannot have"}
   ATTACHMENT_BUSY: {code: 10002, domain: attachment, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded, or too many transfers are open"}
-  ATTACHMENT_NOT_FOUND: {code: 10003, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"}
-  ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "a block does not match its checksum, or the stored file is damaged or missing"}
-  ATTACHMENT_TOO_LARGE: {code: 10005, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the payload exceeds its size limit"}
+  ATTACHMENT_NOT_FOUND: {code: 10003, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, http_status: 404, doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"}
+  ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "a block does not match its checksum, or the stored file is damaged or missing"}
+  ATTACHMENT_TOO_LARGE: {code: 10005, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 413, doc: "the payload exceeds its size limit"}
   ATTACHMENT_FULL: {code: 10006, domain: attachment, retry: backoff, outcome: rejected, class: AttachmentError, doc: "the disk, the family's quota or its limit on attachments is full"}
-  ATTACHMENT_ABORTED: {code: 10007, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the other end cancelled the pipe, disconnected or stayed idle"}
-  ATTACHMENT_BACKEND_ERROR: {code: 10008, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, doc: "the broker could not store, read or replicate the file"}
+  ATTACHMENT_ABORTED: {code: 10007, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 410, doc: "the other end cancelled the pipe, disconnected or stayed idle"}
+  ATTACHMENT_BACKEND_ERROR: {code: 10008, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "the broker could not store, read or replicate the file"}
   ATTACHMENT_UNAUTHORIZED: {code: 10009, domain: attachment, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the route"}
   ATTACHMENT_UNSUPPORTED: {code: 10010, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, doc: "the body is larger than one record, and this client cannot fetch it"}
 

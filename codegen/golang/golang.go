@@ -29,7 +29,7 @@ var printers = []struct {
 	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},
-	{"plain", plainFiles}, {"registry", registryFiles},
+	{"plain", plainFiles}, {"registry", registryFiles}, {"endpoints", endpointFiles},
 }
 
 // Print makes every Go file of a protocol but the copies. It is safe for concurrent use.

@@ -105,6 +105,8 @@ func (l *loader) errors(spec *model.Spec) {
 			Retry:     v.get("retry").str(),
 			Outcome:   v.get("outcome").str(),
 			Class:     v.get("class").str(),
+
+			HTTPStatus: int(v.get("http_status").integer()),
 		}
 	})
 	spec.Local = rows(file.get("local"), func(k, v node) *model.LocalError {

@@ -23,6 +23,7 @@ func domain(file node) *model.Domain {
 		Unions:   rows(file.get("unions"), union),
 		Messages: rows(file.get("messages"), message),
 		Reasons:  rows(file.get("reasons"), reasonTable),
+		HTTP:     httpSection(file.get("http")),
 	}
 	if c := file.get("client"); c.exists() {
 		d.Client = &model.Client{Named: named(d.Name, c, c)}
@@ -132,6 +133,7 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 
 		CheckedByHandler: v.get("checked_by_handler").boolean(),
 		Parks:            v.get("parks").boolean(),
+		Sessionless:      v.get("sessionless").boolean(),
 
 		WaitsForWriter: v.get("waits_for_writer").boolean(),
 		WaitsForData:   v.get("waits_for_data").boolean(),

@@ -87,6 +87,7 @@ type ErrorCode struct {
 	CarriedBy      string
 	Retry, Outcome string
 	Class          string
+	HTTPStatus     int // 0 for the default; see Status
 }
 
 // CodeRange is the numbers from which a domain takes its error codes.
@@ -251,6 +252,7 @@ type Domain struct {
 	Operations []*Operation
 	Messages   []*Message
 	Reasons    []*ReasonTable
+	HTTP       HTTP
 }
 
 // Client means that every SDK gets a generated client for a domain.
@@ -337,6 +339,7 @@ type Operation struct {
 
 	CheckedByHandler bool // dispatch only decodes
 	Parks            bool // its only reply may come late, and CANCEL gives up the wait
+	Sessionless      bool // it neither needs nor leaves state of its session, so the HTTP API offers it
 	Twin             bool // it is the operation before it with its other reply
 
 	WaitsForWriter bool // it parks while its route has another writer

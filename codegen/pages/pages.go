@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/httpapi"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 	"github.com/fitzwire/fitz/sdk-templates/docs"
@@ -36,10 +37,14 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	httpAPI, err := httpapi.New(p)
+	if err != nil {
+		return nil, err
+	}
 	files := []output.File{{Path: openAPIPath, Origin: output.FromPrinter, Source: "admin", Content: append(api, '\n')}}
 	for name, value := range map[string]any{
 		"messages": g.messages(), "limits": g.limits(), "errors": g.errors(), "selectors": selectors,
-		"permissions": g.permissions(), "settings": p.Spec, "metrics": p.Spec, "telemetry": p,
+		"permissions": g.permissions(), "settings": p.Spec, "metrics": p.Spec, "telemetry": p, "http": httpAPI,
 	} {
 		var out bytes.Buffer
 		source := name + ".md.tmpl"

@@ -98,3 +98,21 @@ operations:
     errors: [ATTACHMENT_BAD_REQUEST, ATTACHMENT_BUSY]
     envelope: coded
     clauses: [T-50]
+
+http:
+  endpoints:
+    upload:
+      streams: upload
+      doc: Stores the raw request body as a file. Pass the reply as attachment, body_file or value_file within attachment_idle_ms.
+      request:
+        add:
+          route: {type: string, required: true, doc: "The queue, keyspace, stream or call that the file is for."}
+    download:
+      streams: download
+      doc: Returns a large body or an attachment. A JSON reply has this URL.
+      request:
+        add:
+          id: {type: uuid, required: true, doc: The file.}
+          size: {type: long, doc: Its length in bytes.}
+  withheld:
+    - {calls: [create, write, read, drop, ticket], doc: Use attachment.upload and attachment.download.}

@@ -139,6 +139,7 @@ operations:
         - {level: write, scheme: queue, of: a part's queue, optional: true, with: replace}
         - {level: write, scheme: lease, of: the fence's lease, optional: true}
     audit: {event: deletion, when: for a send with replace, routine: true}
+    sessionless: true
     checked_by_handler: true
     request:
       - {name: parts, type: list<part>, bound: commit_parts_max, bytes: record_value_max, doc: "The parts, at least one."}
@@ -167,3 +168,21 @@ operations:
     errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_LEVEL_UNREACHABLE]
     envelope: coded
     clauses: [X-10]
+
+http:
+  endpoints:
+    apply:
+      operation: apply
+      custom: true
+      request:
+        receipt: true
+        rename: {remove: delete, discriminator: type}
+        optional: [metadata, discriminator]
+        defaults: {wait: 5s}
+        describe: {increment: Add a number to the value of a key. The result is the new value.}
+      reply:
+        hide: [verdict]
+        add:
+          results: {type: strings, required: true, doc: "One number for each part. If a part is rejected, the request fails with that part's error."}
+  withheld:
+    - {calls: [sync], doc: It covers the writes of one session. Write without buffered.}

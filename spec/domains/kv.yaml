@@ -256,6 +256,7 @@ operations:
     needs: one_request
     access: {level: read, on: route, as: exact, calls: [get, view]}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -274,6 +275,7 @@ operations:
     needs: one_request
     access: {level: write, on: route, as: exact, calls: [put, insert, delete]}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -361,6 +363,7 @@ operations:
     needs: kv_control
     access: {level: write, on: route, as: exact}
     audit: none
+    sessionless: true
     method:
       returns: value
       doc: >-
@@ -388,6 +391,7 @@ operations:
     needs: kv_control
     access: {level: write, on: route, as: exact}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -410,6 +414,7 @@ operations:
     needs: kv_control
     access: {level: write, on: route, as: exact}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -429,6 +434,7 @@ operations:
     needs: kv_control
     access: {level: write, on: route, as: exact}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
@@ -467,3 +473,75 @@ messages:
       - {name: concrete_route, type: route, bound: route_bytes_max, doc: The keyspace.}
       - {name: key, type: bytes, bound: record_value_max, doc: The key.}
     clauses: [K-65]
+
+http:
+  endpoints:
+    get:
+      operation: read
+      doc: Returns the value and version of a key. An absent key is no error.
+      reply:
+        inline: [row]
+        optional: [expires_at]
+        describe: {row: Whether the key is present., expires_at: "When the key expires, if it does."}
+    set:
+      operation: write
+      doc: Sets the value of a key, and returns its version once that is durable.
+      request:
+        fixed: {verb: put}
+        defaults: {wait: 5s}
+        negate: {sync: buffered}
+        describe: {sync: "Reply before the fsync, so that a crash can lose the change."}
+    insert:
+      operation: write
+      doc: Sets the value of a key that is absent.
+      request:
+        fixed: {verb: insert}
+        hide: [if_version, holder]
+        defaults: {wait: 5s}
+        negate: {sync: buffered}
+        describe: {sync: "Reply before the fsync, so that a crash can lose the change."}
+    delete:
+      operation: write
+      doc: Removes a key. One that is absent counts as removed.
+      request:
+        fixed: {verb: remove}
+        hide: [value, ttl, holder]
+        defaults: {wait: 5s}
+        negate: {sync: buffered}
+        describe: {sync: "Reply before the fsync, so that a crash can lose the change."}
+      reply: {hide: [version]}
+    scan:
+      operation: scan
+      custom: true
+      doc: Returns one page of the keys in a range. Each page is read from its own snapshot.
+      request:
+        hide: [tx, start_exclusive]
+        rename: {limit: page_size}
+        optional: [reverse]
+        describe: {route: The keyspace., start: The lowest key., reverse: The same keys in descending order.}
+        add:
+          prefix: {type: bytes, bound: kv_key_bytes_max, doc: What the keys start with.}
+          after: {type: bytes, bound: kv_key_bytes_max, doc: The member next of the previous page.}
+      reply:
+        hide: [has_more]
+        add:
+          next: {type: bytes, doc: "The last key of this page, if another page may follow."}
+    hold:
+      operation: hold
+      custom: true
+      doc: Inserts a key that stays while its holder extends it, optionally waiting for the key to be absent.
+      request:
+        optional: [value, holder]
+        defaults: {wait: 0s}
+        describe: {holder: "A random ID, with which the request is safe to send again. By default the broker chooses one."}
+      reply:
+        add:
+          holder: {type: uuid, required: true, doc: "For kv.extend, kv.release and kv.set."}
+    extend: {operation: extend, request: {describe: {holder: From kv.hold.}}}
+    release: {operation: release, request: {defaults: {wait: 5s}, describe: {holder: From kv.hold.}}}
+  withheld:
+    - calls: [begin, begin_wait, commit, rollback, update, view, delete_range]
+      doc: A transaction needs a session. Use commit.apply, or kv.set with if_version.
+    - {calls: [put], doc: Use kv.set.}
+    - {calls: [get_many, get_entry], doc: Use kv.get or kv.scan.}
+    - {calls: [watch, watch_prefix, changes, subscribe, unsubscribe], doc: "Poll kv.get or kv.scan, or use an SDK."}

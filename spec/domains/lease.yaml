@@ -116,6 +116,7 @@ operations:
     doc: Who holds one route, and how many wait for it.
     access: {level: read, on: route, as: exact}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The route asked for.}
     reply:
@@ -220,3 +221,15 @@ reasons:
       other_selector: {text: other selector, clause: LC-09, doc: The selector string differs.}
       offset_too_low: {text: offset too low, clause: LC-10, doc: A page already served.}
       offset_too_high: {text: offset too high, clause: LC-11, doc: A page not reached yet.}
+
+http:
+  endpoints:
+    list:
+      operation: list
+      streams: json
+      doc: Returns all leases that match a selector, from one snapshot. The response is cut off if a later page fails.
+      request: {hide: [cursor, limit]}
+      reply: {rename: {items: leases}, hide: [next, live], describe: {items: The leases.}}
+  withheld:
+    - {calls: [acquire, renew, extend, release], doc: "A lease belongs to a session. Use kv.hold, kv.extend and kv.release."}
+    - {calls: [subscribe, unsubscribe, observe], doc: Poll lease.list or lease.query.}

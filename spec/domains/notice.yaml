@@ -86,3 +86,15 @@ messages:
       - {name: count, type: u64, doc: Number of notices dropped at this point.}
     overflow: count
     clauses: [N-16]
+
+http:
+  endpoints:
+    publish: {operation: publish, custom: true}
+    subscribe:
+      streams: events
+      doc: Follows notices. The event notice has route and body, lost has a count, and error ends the response.
+      request:
+        add:
+          selector: {type: selector, required: true, doc: The routes.}
+  withheld:
+    - {calls: [unsubscribe, unsubscribe_all], doc: Close the response of notice.subscribe.}

@@ -190,3 +190,25 @@ messages:
     fields:
       - {name: signal, type: signal, doc: Which of the two.}
     clauses: [P-14, P-24, P-31]
+
+http:
+  endpoints:
+    call:
+      operation: call
+      custom: true
+      doc: Calls one of the workers of a route, and returns its reply. It fails if the worker sends several.
+      request:
+        hide: [call_id]
+        inline: [ext]
+        rename: {budget: timeout}
+        optional: [body]
+        defaults: {budget: 30s}
+        fixed: {attachments: true}
+        describe: {budget: How long the call may take. It must be above zero.}
+      reply:
+        add:
+          body: {type: payload, required: true, doc: The worker's reply.}
+  withheld:
+    - calls: [serve, subscribe_worker, unsubscribe_worker]
+      doc: Serving calls needs a session. Use queue.receive, and queue.complete with a result.
+    - {calls: [stream], doc: "Use rpc.call for one reply, or an SDK."}

@@ -77,6 +77,7 @@ operations:
     doc: Remove a definition. One that does not exist counts as removed.
     access: {level: write, on: route, as: exact}
     audit: {event: deletion, route: route}
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: Identity of the definition.}
     reply: []
@@ -184,6 +185,7 @@ operations:
         - {level: send, scheme: queue, of: the queue, optional: true}
         - {level: write, scheme: queue, of: the queue, optional: true, with: replace}
     audit: {event: definition, route: route, shows: {cron: cron, queue: queue}}
+    sessionless: true
     method:
       result: schedule_receipt
       options: define_options
@@ -217,6 +219,7 @@ operations:
     doc: Read one page of definitions with their options and state.
     access: {level: read, as: everything}
     audit: none
+    sessionless: true
     method:
       options: describe_options
       doc: >-
@@ -259,3 +262,11 @@ messages:
       - {name: payload, type: bytes, bound: record_value_max, doc: Its payload.}
     overflow: count
     clauses: [H-19]
+
+http:
+  endpoints:
+    define: {operation: define, request: {optional: [payload]}}
+  withheld:
+    - {calls: [create, create_batch, create_many], doc: Use schedule.define.}
+    - {calls: [list, list_v2, list_by_offset], doc: Use schedule.describe.}
+    - {calls: [subscribe, unsubscribe], doc: "Use schedule.define with a queue, and then queue.receive."}

@@ -323,6 +323,7 @@ operations:
     doc: Read the latest record of a resource.
     access: {level: read, on: route, as: contained}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: selector, bound: route_bytes_max, doc: The resource.}
     reply:
@@ -340,6 +341,7 @@ operations:
     doc: Describe a resource.
     access: {level: read, on: route, as: contained}
     audit: none
+    sessionless: true
     sdk_name: info
     request:
       - {name: route, type: selector, bound: route_bytes_max, doc: The resource.}
@@ -387,6 +389,7 @@ operations:
     needs: one_request
     access: {level: write, on: route, as: exact, calls: [append]}
     audit: none
+    sessionless: true
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The resource.}
       - {name: records, type: list<new_record>, bound: stream_append_records_max, code: STREAM_RECORD_TOO_LARGE, bytes: record_value_max, doc: "The records. With none, nothing is stored."}
@@ -409,6 +412,7 @@ operations:
     needs: one_request
     access: {level: read, on: selector, as: contained, calls: [follow]}
     audit: none
+    sessionless: true
     request:
       - {name: selector, type: selector, bound: route_bytes_max, doc: Which logs.}
       - {name: position, type: u64, doc: "First offset to examine, in the selector's scope."}
@@ -439,6 +443,7 @@ operations:
     needs: one_request
     access: {level: all, on: route, as: exact}
     audit: {event: deletion, route: route}
+    sessionless: true
     method:
       doc: >-
         Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
@@ -474,6 +479,7 @@ operations:
     needs: one_request
     access: {level: read, on: selector, as: contained}
     audit: none
+    sessionless: true
     method:
       result: stream_location
       options: locate_options
@@ -504,6 +510,7 @@ operations:
         - {level: consume, scheme: queue, of: the queue}
         - {level: send, scheme: queue, of: the queue, unless: existing}
     audit: {event: definition, when: unless the consumer exists}
+    sessionless: true
     method:
       doc: >-
         Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is durable.
@@ -529,6 +536,7 @@ operations:
       also:
         - {level: write, scheme: queue, of: the queue}
     audit: {event: policy_change, route: queue, shows: {selector: selector}}
+    sessionless: true
     method:
       doc: >-
         Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default. The
@@ -550,6 +558,7 @@ operations:
         - {level: write, scheme: queue, of: the queue}
         - {level: read, scheme: stream, of: the consumer's streams}
     audit: {event: policy_change, route: queue}
+    sessionless: true
     checked_by_handler: true
     method:
       returns: position
@@ -575,6 +584,7 @@ operations:
       also:
         - {level: write, scheme: queue, of: the queue}
     audit: {event: deletion, route: queue}
+    sessionless: true
     checked_by_handler: true
     method:
       returns: deleted
@@ -598,6 +608,7 @@ operations:
       also:
         - {level: read, scheme: queue, of: the queue}
     audit: none
+    sessionless: true
     checked_by_handler: true
     method:
       result: stream_consumer_info
@@ -631,6 +642,7 @@ operations:
     needs: stream_control
     access: {level: all, on: route, as: exact}
     audit: {event: policy_change, route: route, only_with_settings: true}
+    sessionless: true
     method:
       result: stream_retention
       doc: >-
@@ -692,3 +704,43 @@ messages:
       - {name: json, type: string, format: json, bound: stream_notify_bytes_max, doc: Their offsets.}
     overflow: end_registration
     clauses: [S-50, S-51]
+
+http:
+  rename: {concrete_route: route, discriminator: type}
+  endpoints:
+    append:
+      operation: append_batch
+      doc: Appends records to one stream, all or none, and returns once they are durable.
+      request:
+        optional: [metadata, discriminator]
+        defaults: {wait: 5s}
+        negate: {sync: buffered}
+        describe: {sync: "Reply before the fsync, so that a crash can lose the records."}
+    read:
+      operation: fetch
+      custom: true
+      doc: Returns one page of the streams that match, optionally waiting for the first record. Continue from next.
+      request:
+        rename: {position: from, limit: page_size}
+        optional: [position, known_end, fail_on_removed]
+        defaults: {limit: 1000, wait: 0s}
+        hide: [filter]
+        add:
+          types: {type: strings, bound: stream_filter_values_max, doc: Only records with one of these types.}
+          except_types: {type: strings, bound: stream_filter_clauses_max, doc: Only records with none of these types.}
+          type_prefix: {type: string, bound: stream_discriminator_bytes_max, doc: Only records whose type starts with this.}
+    last: {operation: last, reply: {inline: [entry], describe: {entry: Whether the stream has a record.}}}
+    info: {operation: get_metadata, reply: {inline: [metadata], describe: {metadata: Whether the stream exists.}}}
+    follow:
+      streams: events
+      doc: >-
+        Follows streams. The event record has a record, as from stream.read, removed has a count, and error ends the
+        response. The header Last-Event-ID resumes after an event.
+      request:
+        add:
+          selector: {type: selector, required: true, doc: The streams.}
+          from: {type: long, doc: "First offset to examine, in the selector's scope."}
+  withheld:
+    - {calls: [begin, begin_wait, commit, rollback, writer], doc: An append session needs a connection. Use stream.append.}
+    - {calls: [subscribe, unsubscribe], doc: Use stream.follow.}
+    - {calls: [consume, watch_consumer], doc: "Use stream.create_consumer, and then queue.receive."}

@@ -29,6 +29,8 @@ var harmless = map[string][]string{
 		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method"},
 	"its rows join those of the shared files, where their keys are compared": {
 		"domain.declares"},
+	"it shapes the HTTP API, which no peer of the wire protocol sees": {
+		"domain.http", "http_mapping", "domain.operations.sessionless", "errors.errors.http_status"},
 	"it decides only what the broker logs": {"domain.operations.audit"},
 	"it describes what a handler checks, which TestTokenCheckAgreesWithTheBroker compares": {
 		"domain.operations.access.also", "domain.operations.access.unless", "domain.operations.access.calls"},

@@ -3,7 +3,6 @@ package request
 import (
 	"bytes"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/internal/input"
+	"github.com/fitzwire/fitz/internal/strictjson"
 )
 
 // Parse fills the request from a JSON object. An error names the field, and quotes no value.
@@ -40,17 +40,14 @@ func join(path, name string) string { return strings.TrimPrefix(path+"."+name, "
 
 // members reads an object. Package json would keep the last of two equal keys without a word.
 func members(path string, text json.RawMessage) (map[string]json.RawMessage, error) {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	if open, _ := decoder.Token(); open != json.Delim('{') {
+	if text[0] != '{' {
 		return nil, mistake(path, "must be an object")
 	}
 	object := map[string]json.RawMessage{}
-	for decoder.More() {
-		token, _ := decoder.Token() // the syntax has been checked
-		key, _ := token.(string)
-		var value json.RawMessage
-		if err := decoder.Decode(&value); err != nil {
-			return nil, err
+	for quoted, value := range strictjson.Members(text) {
+		key, err := strictjson.String(quoted)
+		if err != nil {
+			return nil, mistake(path, "%v", err)
 		}
 		if object[key] != nil {
 			return nil, mistake(path, "has the key %.64q twice", key)
@@ -128,10 +125,11 @@ func parseValue(path string, f *codec.LayoutField, text json.RawMessage, encoded
 		}
 		return nil
 	case codec.TypeBool:
-		if string(text) != "true" && string(text) != "false" {
-			return mistake(path, "must be true or false")
+		is, err := strictjson.Bool(text)
+		if err != nil {
+			return mistake(path, "%v", err)
 		}
-		target.SetBool(string(text) == "true")
+		target.SetBool(is)
 		return nil
 	case codec.TypeU8, codec.TypeU16, codec.TypeU32, codec.TypeU64:
 		return parseNumber(path, f, text, target)
@@ -182,23 +180,17 @@ func parseNumber(path string, f *codec.LayoutField, text json.RawMessage, target
 }
 
 func parseText(path string, f *codec.LayoutField, raw json.RawMessage, encoded bool, target reflect.Value) error {
-	var text string
-	if raw[0] != '"' || json.Unmarshal(raw, &text) != nil {
-		return mistake(path, "must be a string")
-	}
-	// Package json replaces half of a surrogate pair with U+FFFD.
-	const replacement = "\ufffd"
-	written := bytes.Count(raw, []byte(replacement)) + bytes.Count(bytes.ToLower(raw), []byte(`\ufffd`))
-	if strings.Count(text, replacement) > written {
-		return mistake(path, "has half of a surrogate pair")
+	text, err := strictjson.String(raw)
+	if err != nil {
+		return mistake(path, "%v", err)
 	}
 	switch {
 	case f.Type == codec.TypeUUID:
-		id, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
-		if err != nil || len(id) != target.Len() {
-			return mistake(path, "must be %d hexadecimal digits", 2*target.Len())
+		id, err := strictjson.UUID(text)
+		if err != nil {
+			return mistake(path, "%v", err)
 		}
-		reflect.Copy(target, reflect.ValueOf(id))
+		target.Set(reflect.ValueOf(id))
 	case encoded:
 		data, err := base64.StdEncoding.DecodeString(text)
 		if err != nil {

@@ -1,0 +1,51 @@
+package endpoint
+
+import (
+	"context"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// readRequest has the SDKs' filter options in place of the encoded filter.
+type readRequest struct {
+	wire.StreamFetchRequest
+	Types, ExceptTypes []string
+	TypePrefix         string
+}
+
+func readStream(ctx context.Context, x *exchange) (any, error) {
+	var request readRequest
+	if err := x.parse(&request); err != nil {
+		return nil, err
+	}
+	if clauses := request.clauses(); len(clauses) > 0 {
+		filter, err := (&wire.StreamConditions{Clauses: clauses}).AppendValue(nil)
+		if err != nil {
+			return nil, Invalid("", "types, except_types and type_prefix do not fit a filter: %v", err)
+		}
+		request.Filter, request.HasFilter = filter, true
+	}
+	reply := &wire.StreamFetchReply{}
+	return reply, x.call(ctx, wire.TypeStreamFetch, &request, reply)
+}
+
+func (r *readRequest) clauses() (clauses []wire.StreamCondition) {
+	if len(r.Types) > 0 {
+		clause := wire.StreamCondition{Kind: wire.StreamConditionKindAnyOf}
+		for _, name := range r.Types {
+			clause.AnyOf.Choices = append(clause.AnyOf.Choices, wire.StreamChoice{Text: name})
+		}
+		clauses = append(clauses, clause)
+	}
+	for _, name := range r.ExceptTypes {
+		clause := wire.StreamCondition{Kind: wire.StreamConditionKindDifferent}
+		clause.Different.Text = name
+		clauses = append(clauses, clause)
+	}
+	if r.TypePrefix != "" {
+		clause := wire.StreamCondition{Kind: wire.StreamConditionKindStartsWith}
+		clause.StartsWith.Text = r.TypePrefix
+		clauses = append(clauses, clause)
+	}
+	return clauses
+}

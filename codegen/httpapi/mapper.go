@@ -1,0 +1,200 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/model"
+	"github.com/fitzwire/fitz/internal/httpshape"
+)
+
+// Member is a member of a JSON object. It has fields where the broker's table has their Go names.
+type Member struct {
+	httpshape.Member
+	Doc      string
+	Title    string // the struct, union or variant that it is
+	Children []*Member
+
+	Via      []*descriptor.Field // the inlined fields that lead to it
+	Field    *descriptor.Field   // nil unless it is one field
+	Millis   *descriptor.Field   // the fraction of a duration
+	Form     *descriptor.Form    // of a variant
+	Added    bool                // hand-written code has a field with its name
+	Fallback string              // the broker's default, for readers
+}
+
+// mapper applies a Mapping to one request or reply.
+type mapper struct {
+	model.Mapping
+	spec      *model.Spec
+	endpoint  *Endpoint
+	shared    []model.KeyValue // the domain's renamings
+	isRequest bool
+
+	hasFiles bool
+	seen     []string // the keys that name a field or variant
+	err      error    // the first one
+}
+
+func (x *mapper) fail(format string, args ...any) {
+	x.err = cmp.Or(x.err, descriptor.Errorf(x.endpoint.Pos, "%s: %s", x.endpoint.Name, fmt.Sprintf(format, args...)))
+}
+
+// resolve returns the members of a record, which may be nil.
+func (x *mapper) resolve(r *descriptor.Record) (members []*Member, err error) {
+	if r != nil {
+		x.hasFiles = slices.ContainsFunc(r.Fields, (*descriptor.Field).NamesFiles)
+		members = x.object(r, "", nil)
+	}
+	for _, added := range x.Add {
+		members = append(members, withAttachment(x.added(added))...)
+	}
+	x.checkNames(members)
+	named := slices.Concat(x.Hide, x.Inline, x.Optional, x.Require)
+	for _, pair := range slices.Concat(x.Rename, x.Negate, x.Defaults, x.Fixed, x.Describe) {
+		named = append(named, pair.Key)
+	}
+	for _, name := range named {
+		if !slices.Contains(x.seen, name) {
+			x.fail("there is no field %s", name)
+		}
+	}
+	return members, x.err
+}
+
+func (x *mapper) checkNames(members []*Member) {
+	taken := map[string]bool{}
+	for _, m := range members {
+		for _, suffix := range m.Suffixes() {
+			if taken[m.Name+suffix] {
+				x.fail("two members are named %s; rename one in the key http", m.Name+suffix)
+			}
+			taken[m.Name+suffix] = true
+		}
+		x.checkNames(m.Children)
+	}
+}
+
+// keys are the two ways in which a Mapping names a field.
+type keys [2]string
+
+func (x *mapper) keysOf(parent, name string) keys {
+	k := keys{name, parent + "." + name}
+	x.seen = append(x.seen, k[:]...)
+	return k
+}
+
+func (k keys) in(list []string) bool {
+	return slices.Contains(list, k[0]) || slices.Contains(list, k[1])
+}
+
+func (k keys) of(pairs []model.KeyValue) string {
+	for _, pair := range pairs {
+		if slices.Contains(k[:], pair.Key) {
+			return pair.Value
+		}
+	}
+	return ""
+}
+
+// object returns the members for the fields of a record.
+func (x *mapper) object(r *descriptor.Record, parent string, via []*descriptor.Field) (members []*Member) {
+	hasReceipt := x.Receipt && r.Value("message_id") != nil && r.Value("token") != nil
+	for _, f := range r.Values() {
+		k := x.keysOf(parent, f.Name)
+		switch {
+		case k.in(x.Hide), f.NamesFiles(), f.NamesUpload(), f.FractionOf != "":
+		case hasReceipt && x.isRequest && (f.Name == "message_id" || f.Name == "sent_at"):
+		case hasReceipt && f.Name == "token":
+			receipt := httpshape.Member{Name: "receipt", Kind: httpshape.Receipt, Required: true}
+			members = append(members, &Member{Member: receipt, Via: via, Doc: "Names the job and its reservation."})
+		case k.in(x.Inline):
+			members = append(members, x.inline(f, k, via)...)
+		default:
+			members = append(members, withAttachment(x.member(r, f, k, via))...)
+		}
+	}
+	return members
+}
+
+func withAttachment(m *Member) []*Member {
+	if !m.Large {
+		return []*Member{m}
+	}
+	attachment := httpshape.Member{Name: "attachment", Kind: httpshape.Attachment}
+	return []*Member{m, {Member: attachment, Doc: "A file that travels with it."}}
+}
+
+// inline returns the members of a struct for the enclosing object. In a reply, found says whether it is present.
+func (x *mapper) inline(f *descriptor.Field, k keys, via []*descriptor.Field) []*Member {
+	inner := f
+	if f.Kind == descriptor.List && x.isRequest {
+		inner = f.Elem
+	}
+	if inner.Kind != descriptor.Structure || f.When != nil {
+		x.fail("%s cannot be inlined", f.Name)
+		return nil
+	}
+	via = append(slices.Clone(via), f)
+	members := x.object(inner.Record, f.Name, via)
+	if x.isRequest || !f.Optional() {
+		return members
+	}
+	for _, m := range members {
+		m.Required = false
+	}
+	found := httpshape.Member{Name: "found", Kind: httpshape.Found, Required: true}
+	return slices.Insert(members, 0, &Member{Member: found, Via: via, Doc: cmp.Or(k.of(x.Describe), f.Doc)})
+}
+
+func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k keys, via []*descriptor.Field) *Member {
+	m := x.value(f, f.Name)
+	m.Field, m.Via, m.Doc = f, via, cmp.Or(k.of(x.Describe), f.Doc)
+	m.Name = cmp.Or(k.of(x.Negate), k.of(x.Rename), k.of(x.shared), f.Name)
+	m.Negated = k.of(x.Negate) != ""
+	if m.Negated && m.Kind != httpshape.Bool {
+		x.fail("%s is no bool", f.Name)
+	}
+	m.Large = x.hasFiles && m.Kind == httpshape.Bytes && (f.Name == "body" || f.Name == "value")
+	m.Required = k.in(x.Require) || !f.Optional() && !k.in(x.Optional)
+	for _, other := range r.Values() {
+		if other.FractionOf == f.Name {
+			m.Millis = other
+		}
+	}
+	if x.isRequest {
+		m.Waits = m.Kind == httpshape.Duration && (m.Name == "wait" || m.Name == "timeout")
+		x.setDefault(m, k)
+		return m
+	}
+	m.OmitZero = k.in(x.Optional)
+	if m.Kind == httpshape.Bool && !f.Nullable && f.Default == nil && !m.OmitZero {
+		m.Required = true // an absent flag is false
+	}
+	return m
+}
+
+func (x *mapper) setDefault(m *Member, k keys) {
+	f := m.Field
+	m.Fixed = k.of(x.Fixed) != ""
+	text := cmp.Or(k.of(x.Fixed), k.of(x.Defaults))
+	switch flagged := f.Presence.Kind == model.Flagged || f.Presence.Kind == model.TailFlagged; {
+	case text != "":
+	case m.Negated:
+		text = "false"
+	case f.Default == nil || m.Kind == httpshape.Time:
+		return
+	case flagged:
+		m.Fallback = m.spell(f.Default)
+		return
+	default:
+		text = m.spell(f.Default)
+	}
+	m.Required, m.Fallback, m.Default = false, text, text
+	if m.Kind != httpshape.Bool {
+		m.Default = strconv.Quote(text)
+	}
+}
