@@ -55,6 +55,7 @@ type Listener struct {
 	Auth, AuthFrom string
 	Hello          session.Hello
 	TLS            *TLS // nil: none
+	HTTPAPI        bool // only on a WebSocket listener
 	// From is where the address was given: a flag, an environment name, file:line, or "default".
 	From string
 	// Change defines how to choose another address: a flag or a place in the file.
@@ -88,6 +89,7 @@ type Config struct {
 	Listeners         []Listener
 	Limits            bounds.Limits
 	Origins           []string // as browsers send them (W-24)
+	HTTPAPIHosts      []string // in lower case, without a port
 	InsecureAnonymous bool
 	ExitWithStdin     bool
 	// Auth is how tokens are checked. AuthFrom is where their keys were given; empty when there are none.
@@ -200,6 +202,7 @@ type builder struct {
 	config   *Config
 	problems Problems
 	embedded bool // the program connects in memory, so no listener is needed
+	httpAPI  bool // the default of WebSocket listeners
 }
 
 func (b *builder) problem(where, format string, args ...any) {
@@ -368,6 +371,7 @@ func (b *builder) build() {
 		b.problem(settings.SettingLogLevel.Name, "%v", err)
 	}
 	b.origins()
+	b.httpAPIHosts()
 	b.aliases()
 	b.storage()
 	b.cluster()
@@ -383,6 +387,7 @@ func (b *builder) build() {
 	c.AdminOpenReads = b.boolean(settings.SettingAdminOpenReads)
 	b.queueMetrics()
 	standard := Listener{Hello: hello, TLS: b.defaultTLS()}
+	b.httpAPI = b.boolean(settings.SettingHTTPApi)
 	mode := b.defaultAuth()
 	standard.Auth, standard.AuthFrom = mode.text, mode.from
 	for _, l := range settings.Listeners {
@@ -403,6 +408,7 @@ func (b *builder) build() {
 	b.checkListeners()
 	b.checkCluster()
 	b.warnOfBlockedPorts()
+	b.checkHTTPAPI()
 }
 
 func (b *builder) origins() {
@@ -483,6 +489,7 @@ func (b *builder) defaultListener(l settings.Listener, standard Listener) {
 		listener = Listener{Hello: standard.Hello}
 	}
 	listener.Name, listener.Transport, listener.From, listener.Change = l.Name, l.Transport, v.from, "--"+l.Flag
+	listener.HTTPAPI = b.servesHTTPAPI(l.Transport, given{})
 	b.add(listener, v.text)
 }
 
@@ -527,6 +534,7 @@ func (b *builder) fileListener(l fileListener, standard Listener) {
 	listener := standard
 	listener.Name, listener.Transport, listener.From, listener.Change = l.name, l.Transport.text, l.Address.from, l.Address.from
 	listener.TLS = b.listenerTLS(l, standard.TLS)
+	listener.HTTPAPI = b.servesHTTPAPI(l.Transport.text, l.HTTPAPI)
 	if l.Hello.text != "" {
 		listener.Hello = b.hello(l.Hello)
 	}

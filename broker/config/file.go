@@ -37,7 +37,7 @@ type fileListener struct {
 	name                            string
 	from                            string
 	Transport, Address, Auth, Hello given
-	Mode, Allow                     given
+	Mode, Allow, HTTPAPI            given
 	tls                             fileTLS
 }
 
@@ -364,10 +364,12 @@ func (r *reader) listenerKey(l *fileListener, key string, at, value *yaml.Node) 
 		r.listenerTLS(&l.tls, value)
 	case key == "mode":
 		l.Mode, _ = r.text(key, value, tagAny, "a file mode such as 0660")
+	case key == settings.SettingHTTPApi.Name:
+		l.HTTPAPI, _ = r.text(key, value, "!!bool", "true or false")
 	case key == "allow":
 		l.Allow, _ = r.list(key, value)
 	case target == nil:
-		r.unknownKey(at, "transport", "address", "auth", "hello", "tls", "mode", "allow")
+		r.unknownKey(at, "transport", "address", "auth", "hello", "tls", "mode", "allow", settings.SettingHTTPApi.Name)
 	default:
 		*target, _ = r.text(key, value, "!!str", "text")
 	}

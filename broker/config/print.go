@@ -76,6 +76,9 @@ func (c *Config) printListeners(out io.Writer) {
 		if l.Auth != "" {
 			more = ", auth: " + l.Auth
 		}
+		if name := settings.SettingHTTPApi.Name; l.Transport == TransportWebSocket && strconv.FormatBool(l.HTTPAPI) != c.values[name] {
+			more += fmt.Sprintf(", %s: %t", name, l.HTTPAPI)
+		}
 		if l.Path != "" {
 			more += fmt.Sprintf(", mode: %#o", l.Mode)
 		}

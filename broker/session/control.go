@@ -44,6 +44,8 @@ type Door struct {
 	Name string
 	// Admin is zero except for a session of the live page.
 	Admin AdminToken
+
+	short bool // see Short
 }
 
 // AdminToken is how the admin token of the live page limits its session.

@@ -162,8 +162,21 @@ func NewHub(o Options) *Hub {
 //
 // It is not part of Run so that the goroutine that runs the session, and waits most of the time, keeps the smallest stack.
 func (h *Hub) Open(conn transport.Conn, entry *transport.Entry, door Door) *Session {
-	now := h.clock.Now()
 	accepted := entry.Since // the upgrade of a WebSocket counts (W-30)
+	s, closed := h.register(conn, entry, door, accepted)
+	s.wakeAt(accepted.Add(h.connectWait))
+	if !entry.Hand(func() { s.Close(wire.CloseConnectTimeout) }) {
+		s.Close(wire.CloseConnectTimeout)
+	}
+	if closed {
+		s.Close(wire.CloseGoingAway)
+	}
+	return s
+}
+
+// register adds a session to the hub, and reports whether the hub is closed.
+func (h *Hub) register(conn transport.Conn, entry *transport.Entry, door Door, accepted clock.Instant) (*Session, bool) {
+	now := h.clock.Now()
 	s := &Session{hub: h, conn: conn, entry: entry, door: door, accepted: accepted}
 	h.admit(s)
 	s.progress.L = &s.mu
@@ -179,15 +192,7 @@ func (h *Hub) Open(conn transport.Conn, entry *transport.Entry, door Door) *Sess
 	closed := h.closed
 	h.mu.Unlock()
 	h.metrics.of(conn).sessions.Inc()
-
-	s.wakeAt(accepted.Add(h.connectWait))
-	if !entry.Hand(func() { s.Close(wire.CloseConnectTimeout) }) {
-		s.Close(wire.CloseConnectTimeout)
-	}
-	if closed {
-		s.Close(wire.CloseGoingAway)
-	}
-	return s
+	return s, closed
 }
 
 // admit gives an anonymous session what it may do. One that must show a token may do nothing yet, and its first message is bounded
@@ -218,7 +223,9 @@ func (s *Session) Run() {
 
 func (h *Hub) remove(s *Session) {
 	h.metrics.of(s.conn).sessions.Dec()
-	h.metrics.m.ClosesTotal.WithLabelValues(s.why.name).Inc()
+	if s.why != served {
+		h.metrics.m.ClosesTotal.WithLabelValues(s.why.name).Inc()
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.retired += s.work() + 1

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"sync"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/fitzwire/fitz/broker/transport"
@@ -15,6 +17,7 @@ type instruments struct {
 	tcp       traffic
 	webSocket traffic
 	quic      traffic
+	http      func() *traffic // its series exist from the first request
 }
 
 // traffic is what is counted by transport.
@@ -40,7 +43,8 @@ func newInstruments(m *metrics.Session, limits *bounds.Limits) *instruments {
 	of := func(transport string) traffic {
 		return traffic{m.Sessions.WithLabelValues(transport), m.ReceivedBytesTotal.WithLabelValues(transport), m.SentBytesTotal.WithLabelValues(transport)}
 	}
-	return &instruments{m: m, tcp: of(transport.TCP), webSocket: of(transport.WebSocket), quic: of(transport.QUIC)}
+	http := sync.OnceValue(func() *traffic { return new(of(transport.HTTP)) })
+	return &instruments{m: m, tcp: of(transport.TCP), webSocket: of(transport.WebSocket), quic: of(transport.QUIC), http: http}
 }
 
 // of returns what is counted for the transport of conn.
@@ -50,6 +54,8 @@ func (i *instruments) of(conn transport.Conn) *traffic {
 		return &i.tcp
 	case transport.QUIC:
 		return &i.quic
+	case transport.HTTP:
+		return i.http()
 	}
 	return &i.webSocket
 }
@@ -74,7 +80,7 @@ func (h *Hub) Census() Census {
 			c.TCP++
 		case transport.QUIC:
 			c.QUIC++
-		default:
+		case transport.WebSocket:
 			c.WebSocket++
 		}
 		if s.paused.Load() {

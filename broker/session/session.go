@@ -469,7 +469,7 @@ func (s *Session) finish() {
 
 // partEnded notes the end of the connection or that of the leases which outlast it. The last of them is that of the session.
 func (s *Session) partEnded() {
-	if s.parts.Add(-1) == 0 {
+	if s.parts.Add(-1) == 0 && s.logsEnd() {
 		s.logEnd()
 	}
 }

@@ -100,7 +100,9 @@ func (s *Session) deadlinesLocked() [4]deadline {
 }
 
 // beats reports whether the client sends PING, so that silence means something on both sides (W-66).
-func (s *Session) beats() bool { return s.negotiated.Load() && s.hub.limits.HeartbeatMs > 0 }
+func (s *Session) beats() bool {
+	return s.negotiated.Load() && s.hub.limits.HeartbeatMs > 0 && !s.door.short
+}
 
 // opened notes that the first record is complete.
 func (s *Session) opened() {

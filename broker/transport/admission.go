@@ -263,6 +263,17 @@ func (e *Entry) OnRelease(f func()) {
 	}
 }
 
+// Reuse prepares a kept-alive HTTP connection for its next session. It calls the function of OnRelease
+// early, and restarts the time for the first record if an earlier session has had one.
+func (e *Entry) Reuse() {
+	e.released()
+	e.set.mu.Lock()
+	defer e.set.mu.Unlock()
+	if e.inFresh == nil && e.inAll == nil {
+		e.Since = e.set.clock.Now()
+	}
+}
+
 func (e *Entry) released() {
 	if f := e.release.Swap(nil); f != nil {
 		(*f)()

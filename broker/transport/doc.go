@@ -20,6 +20,7 @@ const (
 	TCP       = "tcp"
 	WebSocket = "websocket"
 	QUIC      = "quic"
+	HTTP      = "http" // one request to the HTTP API
 )
 
 // ErrInterrupted is returned by a read or write that InterruptRead or InterruptWrite ended.

@@ -29,14 +29,18 @@ func (s *socket) Proof() (proof Proof) {
 		proof.Credentials = &credentials
 	}
 	proof.Pipe = PipeClientOf(s.stream.Conn)
-	accepted, ok := s.nc.(*Accepted)
-	if !ok {
-		return proof
-	}
-	if secure, ok := accepted.Conn.(*tlsConn); ok && secure.ready.Load() {
-		if chain := secure.tls.ConnectionState().PeerCertificates; len(chain) > 0 {
-			proof.Key = KeyHash(chain[0])
-		}
+	if accepted, ok := s.nc.(*Accepted); ok {
+		proof.Key = accepted.CertificateKey()
 	}
 	return proof
+}
+
+// CertificateKey returns the KeyHash of the client certificate, or "" without one.
+func (a *Accepted) CertificateKey() string {
+	if secure, ok := a.Conn.(*tlsConn); ok && secure.ready.Load() {
+		if chain := secure.tls.ConnectionState().PeerCertificates; len(chain) > 0 {
+			return KeyHash(chain[0])
+		}
+	}
+	return ""
 }

@@ -85,7 +85,7 @@ func (u *Upgrader) Upgrade(w http.ResponseWriter, r *http.Request) (Conn, error)
 }
 
 func (u *Upgrader) upgrade(w http.ResponseWriter, r *http.Request) (*wsConn, error) {
-	if !u.allowed(r) {
+	if !AllowsOrigin(u.Origins, r) {
 		http.Error(w, "origin not allowed", http.StatusForbidden)
 		return nil, ErrOrigin
 	}
@@ -109,10 +109,10 @@ func (u *Upgrader) upgrade(w http.ResponseWriter, r *http.Request) (*wsConn, err
 	return c, nil
 }
 
-// allowed is rule W-24.
-func (u *Upgrader) allowed(r *http.Request) bool {
+// AllowsOrigin reports whether a request names no origin, or one of the configured ones (W-24).
+func AllowsOrigin(configured []string, r *http.Request) bool {
 	origins, present := r.Header["Origin"]
-	return !present || len(origins) == 1 && slices.Contains(u.Origins, origins[0])
+	return !present || len(origins) == 1 && slices.Contains(configured, origins[0])
 }
 
 // NormalizeOrigin brings a configured origin to the form that browsers send: lower case, without the default port (W-24).

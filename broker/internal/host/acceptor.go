@@ -153,11 +153,19 @@ func Accepted(ctx context.Context) *transport.Accepted {
 
 // ServeWebSocket serves a WebSocket listener until Close.
 func (a *Acceptor) ServeWebSocket(listener net.Listener, handler http.Handler) {
-	a.servers = append(a.servers, a.serveHTTP(listener, handler))
+	a.servers = append(a.servers, a.serveHTTP(listener, handler, 0))
 }
 
-// serveHTTP serves a listener until its server is closed.
-func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler) *http.Server {
+// ServeHTTPAPI is ServeWebSocket for a listener with the HTTP API, whose connections are kept alive. The
+// handler must close those that have not authenticated.
+func (a *Acceptor) ServeHTTPAPI(listener net.Listener, handler http.Handler, longHeadProblem []byte) {
+	idle := time.Duration(a.Config.Limits.HTTPIdleMs) * time.Millisecond
+	listener = explainLongHeads(listener, "application/problem+json", string(longHeadProblem))
+	a.servers = append(a.servers, a.serveHTTP(listener, handler, idle))
+}
+
+// serveHTTP serves a listener until its server is closed. A connection is kept alive for idle, which may be 0.
+func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler, idle time.Duration) *http.Server {
 	wait := time.Duration(a.Config.Limits.ConnectWaitMs) * time.Millisecond
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -166,6 +174,7 @@ func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler) *http.
 		}),
 		ReadHeaderTimeout: wait,
 		ReadTimeout:       wait,
+		IdleTimeout:       idle,
 		WriteTimeout:      time.Duration(a.Config.Limits.SessionWriteTimeoutMs) * time.Millisecond,
 		MaxHeaderBytes:    transport.MaxHeaderBytes(a.Config.Limits.HTTPHeaderBytesMax),
 		ErrorLog:          slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug),
@@ -181,7 +190,7 @@ func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler) *http.
 		},
 	}
 	// A connection that only asked something would count as one without a first record for as long as it stays.
-	server.SetKeepAlivesEnabled(false)
+	server.SetKeepAlivesEnabled(idle > 0)
 	a.accepting.Go(func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 			a.Log.Error("HTTP server failed", "error", err)

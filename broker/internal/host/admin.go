@@ -27,16 +27,17 @@ func (a *Acceptor) AdminOptions(d *Door) admin.Options {
 // ServeAdmin serves an admin listener. It counts the requests, so that the store is not closed under one.
 func (a *Acceptor) ServeAdmin(listener net.Listener, handler http.Handler) {
 	a.Host.StandIn.stop()
-	a.admins = append(a.admins, a.serveHTTP(adminListener{listener}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	listener = explainLongHeads(listener, "application/json", longHeadFailure)
+	a.admins = append(a.admins, a.serveHTTP(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// With a long send buffer a write resumes only after megabytes, so a slow reader would seem to have stalled.
 		transport.LimitUnsent(Accepted(r.Context()).Raw(), bounds.SessionUnsentBytes)
 		if !a.WhileOpen(func() { handler.ServeHTTP(w, r) }) {
 			panic(http.ErrAbortHandler) // its connection is closed already
 		}
-	})))
+	}), 0))
 }
 
-// WhileOpen runs an admin request, for which Close waits. After Close it runs nothing.
+// WhileOpen runs an HTTP request, for which Close waits. After Close it runs nothing.
 func (a *Acceptor) WhileOpen(request func()) (ran bool) {
 	if !a.administering.enter() {
 		return false

@@ -15,18 +15,23 @@ const bareLongHead = "HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Ty
 const longHeadFailure = `{"error":{"code":"request.too_large",` +
 	`"message":"the URL and headers exceed http_header_bytes_max; send a long list of ids in the body"}}` + "\n"
 
-var longHeadAnswer = fmt.Sprintf("HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: application/json\r\n"+
-	"Content-Length: %d\r\nConnection: close\r\n\r\n%s", len(longHeadFailure), longHeadFailure)
+// explainLongHeads gives that answer the form of the listener's other errors.
+func explainLongHeads(listener net.Listener, contentType, body string) net.Listener {
+	return longHeadListener{listener, fmt.Sprintf("HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: %s\r\n"+
+		"Content-Length: %d\r\nConnection: close\r\n\r\n%s", contentType, len(body), body)}
+}
 
-// adminListener gives that answer the form of every other error of the admin interface.
-type adminListener struct{ net.Listener }
+type longHeadListener struct {
+	net.Listener
+	answer string
+}
 
 // Accept is part of net.Listener.
-func (l adminListener) Accept() (net.Conn, error) {
+func (l longHeadListener) Accept() (net.Conn, error) {
 	nc, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	nc.(*transport.Accepted).ReplaceAnswer(bareLongHead, longHeadAnswer)
+	nc.(*transport.Accepted).ReplaceAnswer(bareLongHead, l.answer)
 	return nc, nil
 }

@@ -55,7 +55,7 @@ func (in *instance) inspected() []domain.Inspected {
 // sessions yields the sessions of a family, or of all for 0, whose ID is above after.
 func (in *instance) sessions(family uint32, after uint64, yield func(adminapi.Session) bool) {
 	for _, s := range in.hub.After(after) {
-		if (family == 0 || s.Family() == family) && !yield(in.inspect(s, 0).Session) {
+		if (family == 0 || s.Family() == family) && !s.Fleeting() && !yield(in.inspect(s, 0).Session) {
 			return
 		}
 	}

@@ -30,6 +30,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/rpc"
 	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/share"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
@@ -84,6 +85,8 @@ type instance struct {
 	notice  *notice.Domain
 	rpc     *rpc.Domain
 	inbound *transport.Inbound
+
+	httpBodies *share.Pool // nil unless a listener serves the HTTP API
 
 	familyManager *families.Manager
 
@@ -170,6 +173,9 @@ func (in *instance) assemble() error {
 	in.familyManager = in.newFamilyManager()
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
 	in.inbound.Divide(in.Families())
+	if slices.ContainsFunc(in.Doors, func(d *host.Door) bool { return d.Config.HTTPAPI }) {
+		in.httpBodies = share.NewPool(limits.HTTPBodiesTotalBytesMax, in.Families())
+	}
 	return nil
 }
 
@@ -207,6 +213,10 @@ func (in *instance) serveHTTP(d *host.Door) {
 	case config.TransportAdmin:
 		in.acceptor.ServeAdmin(d.Socket, in.admin(d))
 	case config.TransportWebSocket:
+		if d.Config.HTTPAPI {
+			in.serveHTTPAPI(d)
+			return
+		}
 		in.acceptor.ServeWebSocket(d.Socket, in.webSocket(in.host.SessionDoor(d.Config)))
 	}
 }

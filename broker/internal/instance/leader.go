@@ -44,6 +44,12 @@ func (in *instance) openSession(conn transport.Conn, accepted *transport.Accepte
 		return in.hub.Open(conn, accepted.Entry, door)
 	}
 	s := in.hub.Open(leasedConn{conn, in.Term.MaySend}, accepted.Entry, door)
+	in.sendAwayWithRelay(s, accepted)
+	return s
+}
+
+// sendAwayWithRelay sends a session away when the node that relays its connection shuts down.
+func (in *instance) sendAwayWithRelay(s *session.Session, accepted *transport.Accepted) {
 	if relayed, ok := accepted.Raw().(relay); ok {
 		relayed.OnLeaving(func() {
 			s.SendAway(cmp.Or(relayed.DrainGrace(), domain.Ms(in.Config.Limits.DrainGraceMs)))
@@ -52,7 +58,6 @@ func (in *instance) openSession(conn transport.Conn, accepted *transport.Accepte
 			}
 		})
 	}
-	return s
 }
 
 // relay is a connection that comes through a follower; see link.Relay.

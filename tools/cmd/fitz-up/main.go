@@ -224,6 +224,7 @@ func (s *stack) startBroker(ctx context.Context, b *broker) error {
 	file := filepath.Join(s.scratch, "addresses.json")
 	defer os.Remove(file) // the next start must not find it
 	args := append([]string{"--addresses-file", file, "--" + settings.SettingStreamRetention.Flag, shopRetention}, b.args...)
+	args = append(args, "--"+settings.SettingHTTPApi.Flag)
 	for flag, address := range map[string]string{"--tcp": b.at.TCP, "--http": b.at.HTTP, "--admin": b.at.Admin} {
 		if address != "" {
 			args = append(args, flag, address)
@@ -381,6 +382,7 @@ The broker runs. Its data stays in ./fitz-data, unless you have named another pl
   live page  http://%s/
   TCP        fitz://%s
   WebSocket  ws://%s/ws
+  HTTP API   http://%[3]s/v1/openapi.json
   admin      http://%[1]s   (/healthz /readyz /metrics /v1/status)
 `, first.at.Admin, first.at.TCP, first.at.HTTP)
 	} else {

@@ -1,0 +1,107 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// exchange is one request and its response.
+type exchange struct {
+	server   *Server
+	request  *http.Request
+	response http.ResponseWriter
+	control  *http.ResponseController
+	accepted *transport.Accepted
+
+	query    map[string]string
+	session  *shortSession // nil until the request's head has passed its checks
+	bodyRead bool
+	reserved int64  // of Server.Bodies
+	begun    string // the response's content type, once its head is written
+}
+
+// unreadBodyMs is how long the rest of a rejected body is read off, so that its sender gets the response and
+// not a reset.
+const unreadBodyMs = 500
+
+// after returns a deadline for a socket, whose time is real.
+func after(ms int64) time.Time { return time.Now().Add(time.Duration(ms) * time.Millisecond) }
+
+// begin writes the response's head. Only an admitted client keeps its connection.
+func (x *exchange) begin(status int, contentType string) {
+	header := x.response.Header()
+	header.Set("Content-Type", contentType)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Cache-Control", "no-store")
+	if x.session == nil || !x.session.usable() || !x.bodyRead {
+		header.Set("Connection", "close")
+	}
+	if !x.bodyRead {
+		_ = x.control.SetReadDeadline(after(unreadBodyMs)) // fails only on a closed connection
+	}
+	x.begun = contentType
+	x.server.Metrics.HTTPRequestsTotal.WithLabelValues(strconv.Itoa(status)).Inc()
+	x.response.WriteHeader(status)
+}
+
+// beginStream starts a successful response that is written in parts.
+func (x *exchange) beginStream(contentType string) {
+	// With a long send buffer a write resumes only after megabytes, so a slow reader would seem to have stalled.
+	transport.LimitUnsent(x.accepted.Raw(), bounds.SessionUnsentBytes)
+	x.response.Header().Set("X-Accel-Buffering", "no") // nginx would hold the parts back
+	x.begin(http.StatusOK, contentType)
+}
+
+// write hands a part of the body to the socket, which has session_write_timeout_ms to take it.
+func (x *exchange) write(part []byte) error {
+	if err := x.control.SetWriteDeadline(after(x.server.Limits.SessionWriteTimeoutMs)); err != nil {
+		return err
+	}
+	if _, err := x.response.Write(part); err != nil {
+		return err
+	}
+	return x.control.Flush()
+}
+
+// answer writes a whole response.
+func (x *exchange) answer(status int, contentType string, body []byte) error {
+	x.response.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	x.begin(status, contentType)
+	return x.write(body)
+}
+
+// fail reports an error as a problem, or as the last event. Any other response that has begun is cut off, so
+// that it cannot pass for complete.
+func (x *exchange) fail(err error) {
+	p := problemOf(err)
+	switch {
+	case errors.Is(err, context.Canceled): // the client is gone
+	case x.begun == typeEvents:
+		err = x.write(appendEvent(nil, "error", "", p.JSON()))
+	case x.begun == "":
+		switch p.Status {
+		case http.StatusUnauthorized:
+			x.response.Header().Set("WWW-Authenticate", "Bearer")
+		case http.StatusServiceUnavailable, http.StatusTooManyRequests:
+			x.response.Header().Set("Retry-After", "1")
+		}
+		err = x.answer(p.Status, typeProblem, line(p.JSON()))
+	}
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// close ends the session. The response is written by then, so a drain waits for it.
+func (x *exchange) close() {
+	if x.session != nil {
+		x.server.Bodies.Release(x.session.short.Family(), x.reserved)
+		x.session.close()
+	}
+}

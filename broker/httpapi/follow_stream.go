@@ -1,0 +1,77 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// streamPage is the reply of stream.read.
+type streamPage struct {
+	DataID  string            `json:"data_id"`
+	Next    uint64            `json:"next,string"`
+	Removed uint64            `json:"removed,string"`
+	Records []json.RawMessage `json:"records"`
+}
+
+// eventID names a position and the data that it belongs to, so that a resumed stream notices a restore (S-79).
+func (p *streamPage) eventID(position uint64) string { return fmt.Sprint(p.DataID, "-", position) }
+
+// followStream sends the records that match a selector. It reads a page only when the last one is written.
+func followStream(x *exchange) error {
+	if id := x.request.Header.Get("Last-Event-ID"); id != "" {
+		dataID, position, _ := strings.Cut(id, "-")
+		if !isNumber(dataID) || !isNumber(position) {
+			return endpoint.Invalid("Last-Event-ID", "Last-Event-ID must be the id of an event of this stream")
+		}
+		x.query["data_id"], x.query["from"] = dataID, position
+	}
+	for wait := time.Duration(0); ; wait = bounds.StreamFetchWaitMsMax * time.Millisecond {
+		var page streamPage
+		if _, err := x.poll("stream.read", wait, &page); err != nil {
+			return err
+		}
+		events, err := page.events(x.query["selector"])
+		if err != nil {
+			return err
+		}
+		if err := x.sendEvents(events); err != nil {
+			return err
+		}
+		x.query["data_id"], x.query["from"] = page.DataID, strconv.FormatUint(page.Next, 10)
+	}
+}
+
+func isNumber(text string) bool {
+	_, err := strconv.ParseUint(text, 10, 64)
+	return err == nil
+}
+
+func (p *streamPage) events(selector string) (events []byte, _ error) {
+	if p.Removed > 0 {
+		events = appendEvent(events, "removed", "", countJSON(p.Removed))
+	}
+	// The segments before the first wildcard decide which offset orders the read (stream.md section 2).
+	_, path, _ := strings.Cut(selector, "://")
+	literal, _, _ := strings.Cut(path+"/", "*")
+	scope := min(strings.Count(literal, "/"), 3)
+	for _, data := range p.Records {
+		var at struct {
+			Global   uint64 `json:"global_offset,string"`
+			Realm    uint64 `json:"realm_offset,string"`
+			Area     uint64 `json:"area_offset,string"`
+			Resource uint64 `json:"resource_offset,string"`
+		}
+		if err := json.Unmarshal(data, &at); err != nil {
+			return nil, err
+		}
+		offset := [...]uint64{at.Global, at.Realm, at.Area, at.Resource}[scope]
+		events = appendEvent(events, "record", p.eventID(offset+1), data)
+	}
+	return events, nil
+}

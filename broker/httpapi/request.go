@@ -1,0 +1,152 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+)
+
+// This file reads a request within its limits.
+
+// checkHead checks the method, the body's type and the query. No route accepts a type that a browser may
+// send without a preflight.
+func (x *exchange) checkHead(to route) error {
+	r := x.request
+	if r.Method != to.method {
+		x.response.Header().Set("Allow", to.method)
+		return rejection(http.StatusMethodNotAllowed, "%s takes the method %s", r.URL.Path, to.method)
+	}
+	contentType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")
+	switch encoding := r.Header.Get("Content-Encoding"); {
+	case to.contentType == "" && r.ContentLength != 0:
+		return rejection(http.StatusBadRequest, "%s takes no body", r.URL.Path)
+	case to.contentType != "" && !strings.EqualFold(strings.TrimSpace(contentType), to.contentType):
+		return rejection(http.StatusUnsupportedMediaType, "%s needs the header Content-Type: %s", r.URL.Path, to.contentType)
+	case encoding != "" && !strings.EqualFold(encoding, "identity"):
+		return rejection(http.StatusUnsupportedMediaType, "Content-Encoding is not supported; send the body uncompressed")
+	}
+	return x.parseQuery(to.parameters)
+}
+
+// parseQuery accepts each of the known parameters once.
+func (x *exchange) parseQuery(known []string) error {
+	query, err := url.ParseQuery(x.request.URL.RawQuery)
+	if err != nil {
+		return endpoint.Invalid("", "the query is malformed: %v", err)
+	}
+	x.query = make(map[string]string, len(query))
+	for name, values := range query {
+		switch {
+		case !slices.Contains(known, name):
+			return endpoint.Invalid("", "unknown query parameter %.64q; this path takes %s", name, cmp.Or(strings.Join(known, " and "), "none"))
+		case len(values) > 1 || !utf8.ValidString(values[0]):
+			return endpoint.Invalid(name, "%s must be given once, as UTF-8", name)
+		}
+		x.query[name] = values[0]
+	}
+	return nil
+}
+
+// routeParameter returns a required query parameter that holds a route or selector. Its domain checks the grammar.
+func (x *exchange) routeParameter(name string) (string, error) {
+	value := x.query[name]
+	if value == "" || len(value) > bounds.RouteBytesMax {
+		return "", endpoint.Invalid(name, "the query parameter %s must have 1 to %d bytes", name, bounds.RouteBytesMax)
+	}
+	return value, nil
+}
+
+// bearerToken returns the request's JWT, or "". An anonymous listener ignores the header, which may be meant
+// for a proxy.
+func (x *exchange) bearerToken() (string, error) {
+	values := x.request.Header.Values("Authorization")
+	if x.server.Anonymous || len(values) == 0 {
+		return "", nil
+	}
+	scheme, token, _ := strings.Cut(values[0], " ")
+	// A ticket has a colon, and is no credential here (T-50).
+	foreign := strings.ContainsFunc(token, func(r rune) bool { return r == ':' || r >= utf8.RuneSelf })
+	if len(values) > 1 || !strings.EqualFold(scheme, "Bearer") || foreign || len(token) > bounds.RecordValueMax {
+		return "", denial(http.StatusUnauthorized, "the header Authorization must be Bearer and a JWT")
+	}
+	return strings.TrimSpace(token), nil
+}
+
+// firstBuffer is the memory that a body gets before any of it has arrived.
+const firstBuffer = 4 << 10
+
+// readJSON reads the whole body. Its buffer grows with the bytes that arrive, not with the declared length.
+func (x *exchange) readJSON() (endpoint.Request, error) {
+	limit, declared := x.server.Limits.HTTPBodyBytesMax, x.request.ContentLength
+	most := limit + 1 // a byte more shows where the body ends
+	if declared >= 0 {
+		most = min(declared, limit) + 1
+	}
+	x.startReadTimeout()
+	var body []byte
+	for {
+		have := int64(len(body))
+		if max(have, declared) > limit {
+			return endpoint.Request{}, rejection(http.StatusRequestEntityTooLarge,
+				"the body exceeds %d bytes (http_body_bytes_max); send a large payload to %sattachment.upload", limit, prefix)
+		}
+		if x.bodyRead {
+			return endpoint.Request{Body: body, Header: x.request.Header, Limits: x.server.Limits}, nil
+		}
+		size := min(max(2*have, firstBuffer), most)
+		if err := x.reserve(size - have); err != nil {
+			return endpoint.Request{}, err
+		}
+		body = append(make([]byte, 0, size), body...)
+		n, err := x.fill(body[have:size])
+		if err != nil {
+			return endpoint.Request{}, err
+		}
+		body = body[:len(body)+n]
+	}
+}
+
+// startReadTimeout gives the following reads session_read_timeout_ms together. Package http lifts the deadline
+// at the body's end, so it does not limit a wait.
+func (x *exchange) startReadTimeout() {
+	if !x.bodyRead {
+		_ = x.control.SetReadDeadline(after(x.server.Limits.SessionReadTimeoutMs)) // on a closed connection the read fails
+	}
+}
+
+// fill reads until p is full or the body is complete. Unlike io.ReadFull, it tells a short body from one
+// that was cut off.
+func (x *exchange) fill(p []byte) (filled int, _ error) {
+	for filled < len(p) && !x.bodyRead {
+		n, err := x.request.Body.Read(p[filled:])
+		filled += n
+		switch {
+		case err == io.EOF:
+			x.bodyRead = true
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			return 0, transient(http.StatusRequestTimeout, sdk.CodeRequestTimeout, "the body did not arrive within session_read_timeout_ms")
+		case err != nil:
+			return 0, rejection(http.StatusBadRequest, "the body is cut off, or its chunks are malformed")
+		}
+	}
+	return filled, nil
+}
+
+// reserve counts memory for the session's family until the request ends.
+func (x *exchange) reserve(size int64) error {
+	if !x.server.Bodies.Take(x.session.short.Family(), size) {
+		return transient(http.StatusServiceUnavailable, sdk.CodeRequestOverload, "http_bodies_total_bytes_max is reached")
+	}
+	x.reserved += size
+	return nil
+}

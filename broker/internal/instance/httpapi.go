@@ -1,0 +1,78 @@
+package instance
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/httpapi"
+	"github.com/fitzwire/fitz/broker/internal/host"
+	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/transport"
+)
+
+// serveHTTPAPI serves a WebSocket door that also has the HTTP API.
+func (in *instance) serveHTTPAPI(d *host.Door) {
+	door := in.host.SessionDoor(d.Config)
+	api := &httpapi.Server{
+		Limits: &in.Config.Limits, Origins: in.Config.Origins, Hosts: in.Config.HTTPAPIHosts,
+		Anonymous: d.Config.Auth == config.AuthAnonymous, Loopback: d.Config.Loopback(),
+		Bodies: in.httpBodies, Metrics: in.metrics.Broker, Ready: in.ready,
+		Open: func(conn transport.Conn, accepted *transport.Accepted) session.Short {
+			return in.openShortSession(conn, accepted, door)
+		},
+	}
+	others := in.webSocket(door)
+	in.acceptor.ServeHTTPAPI(d.Socket, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		accepted := host.Accepted(r.Context())
+		if !httpapi.Serves(r) {
+			accepted.Entry.Reuse() // a proxy may upgrade a connection from its pool
+			others.ServeHTTP(closingResponse{w}, r)
+			return
+		}
+		if !in.acceptor.WhileOpen(func() { api.Serve(w, r, accepted) }) {
+			panic(http.ErrAbortHandler) // its connection is closed already
+		}
+		closeWhenRelayLeaves(accepted)
+	}), httpapi.LongHeadProblem())
+}
+
+// closingResponse ends its connection unless it upgrades it, as on a listener without the HTTP API.
+type closingResponse struct{ http.ResponseWriter }
+
+func (c closingResponse) WriteHeader(status int) {
+	if status != http.StatusSwitchingProtocols {
+		c.Header().Set("Connection", "close")
+	}
+	c.ResponseWriter.WriteHeader(status)
+}
+
+func (c closingResponse) Write(p []byte) (int, error) {
+	c.Header().Set("Connection", "close")
+	return c.ResponseWriter.Write(p)
+}
+
+func (c closingResponse) Unwrap() http.ResponseWriter { return c.ResponseWriter }
+
+// openShortSession is openSession for an HTTP request.
+func (in *instance) openShortSession(conn transport.Conn, accepted *transport.Accepted, door session.Door) session.Short {
+	if !in.leads() {
+		return in.hub.OpenShort(conn, accepted.Entry, door)
+	}
+	s := in.hub.OpenShort(leasedConn{conn, in.Term.MaySend}, accepted.Entry, door)
+	in.sendAwayWithRelay(s.Session, accepted)
+	return s
+}
+
+// idleRelayGrace is how long a kept-alive connection stays once its follower shuts down, so that a request
+// that is on its way gets a 503.
+const idleRelayGrace = time.Second
+
+// closeWhenRelayLeaves keeps an idle connection from delaying the shutdown of the follower that relays it.
+func closeWhenRelayLeaves(accepted *transport.Accepted) {
+	if relayed, ok := accepted.Raw().(relay); ok {
+		relayed.OnLeaving(func() {
+			time.AfterFunc(idleRelayGrace, func() { _ = accepted.Close() }) // it may be closed already
+		})
+	}
+}
