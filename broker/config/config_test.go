@@ -94,6 +94,9 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if s.Name == settings.SettingQueueMetrics.Name {
 			value = "queue://a/**, queue://b/*/c"
 		}
+		if s.Name == settings.SettingHTTPApiHosts.Name {
+			value = "a.example, b.example"
+		}
 		more := []string{"--families", "2"}
 		if s.Name == settings.SettingClusterNodes.Name {
 			value, more = "a=localhost:1, b=localhost:2, c=localhost:3", []string{"--node", "a"}

@@ -88,7 +88,7 @@ func limitValue(name, text string) (n int64, err error) {
 	switch {
 	case !slices.Contains(names, name) && !slices.Contains(removedLimits, name):
 		return 0, fmt.Errorf("limit %q is unknown%s", name, input.Suggestion(name, names))
-	case strings.HasSuffix(name, "_ms"):
+	case strings.HasSuffix(name, "_ms"), strings.HasSuffix(name, "_ms_max"):
 		n, err = input.DurationIn(text, time.Millisecond)
 		if err == nil && n > longestMs {
 			err = fmt.Errorf("%d is too long", n)
