@@ -22,8 +22,8 @@ groups:
 
 # Inputs of every part, besides the toolchains' versions: variables (or prefixes that end with _) and programs.
 variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
-programs: [age, cc, chromium, fish, git, groff, ip, luacheck, mandoc, micromamba, mosquitto, nft, openssl, promtool,
-  redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
+programs: [age, cc, chromium, curl, fish, git, groff, ip, jq, luacheck, mandoc, micromamba, mosquitto, nft, openssl,
+  promtool, redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
 
 # The parts of ./task test:ci. On a new machine they start in this order, two at a time.
 #   minutes  its time on two cores, beside another part; it starts only if that much is left
@@ -93,6 +93,7 @@ parts:
   - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}
   - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
   - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
+  - {task: "test:http:schemathesis", minutes: 2, ignores: *not-go, reads: [tools/internal/e2e/httpapitest/]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
   - {task: "check:platforms:short", minutes: 2, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
@@ -121,6 +122,7 @@ packages:
     ignores: *not-go
     reads: [docs/protocol/, docs/conformance/]
   - {below: [tools/cmd/fitz/], ignores: *not-go, reads: [docs/guides/, docs/reference/commands/]}
+  - {below: [tools/internal/e2e/httpapitest/], ignores: *not-go, reads: [docs/guides/http.md, README.md]}
   - {below: [deploy/], ignores: [ci, go-tests, sdks]}
   - {below: [codegen/], ignores: [docs, ci], reads: [docs/protocol/]}
   - below: [codegen/internal/breaking/, codegen/internal/wireshark/, codegen/selftest/] # they generate no SDK

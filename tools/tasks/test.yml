@@ -34,7 +34,7 @@ tasks:
         test:names test:names:contracts test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet fleet:sdk:all conformance:repeat
         conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
         test:connectors 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
-        test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows soak
+        test:http:java test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows soak
 
   test:windows:
     desc: Test the store, the transports, the CLI and the Go SDK as Windows programs, under Wine
@@ -77,6 +77,17 @@ tasks:
             --driver "'Z:$PWD/{{.BUILT}}/fitz-driver.exe'" --budget-factor 4 {{.CASES}} || status=1
         done
         exit $status
+
+  test:http:schemathesis:
+    desc: Check the HTTP API against its OpenAPI document with Schemathesis; needs Python (-- -examples 200)
+    cmds:
+      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestSchemathesis$ ./tools/internal/e2e/httpapitest {{.CLI_ARGS}}'
+
+  test:http:java:
+    desc: Generate a Java client for the HTTP API, and exchange jobs with Python and Go; needs a JDK and Maven
+    cmds:
+      - go run ./tools/cmd/sdktest --build python
+      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJavaClient ./tools/internal/e2e/httpapitest'
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project, and lint the target for cargo-fuzz
