@@ -50,7 +50,7 @@ func (x *mapper) resolve(r *descriptor.Record) (members []*Member, err error) {
 		members = x.object(r, "", nil)
 	}
 	for _, added := range x.Add {
-		members = append(members, withAttachment(x.added(added))...)
+		members = append(members, x.added(added))
 	}
 	x.checkNames(members)
 	named := slices.Concat(x.Hide, x.Inline, x.Optional, x.Require)

@@ -159,7 +159,7 @@ func fileSchema() object {
 		"type": "object", "required": []string{"id", "size"}, "description": "A large body or an attachment.",
 		"properties": object{
 			"id":   object{"type": "string", "pattern": uuidPattern},
-			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes, or 0 if not known yet."},
+			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes."},
 			"url":  object{"type": "string", "description": "Where to download it. A request ignores it."},
 		},
 	}

@@ -115,8 +115,6 @@ func (x *mapper) added(a *model.AddedMember) *Member {
 	switch a.Type {
 	case "strings":
 		m.setItem(&Member{Member: httpshape.Member{Kind: httpshape.String}})
-	case "payload":
-		m.Kind, m.Large = httpshape.Bytes, true
 	case "duration":
 		m.Unit, m.Max = 1, math.MaxUint64
 	case "long":

@@ -196,18 +196,19 @@ http:
     call:
       operation: call
       custom: true
-      doc: Calls one of the workers of a route, and returns its reply. It fails if the worker sends several.
+      doc: >-
+        Calls one of the workers of a route, and returns its reply, with all frames joined. A reply above
+        http_body_bytes_max or with an attachment fails, and needs an SDK.
       request:
-        hide: [call_id]
+        hide: [call_id, attachments]
         inline: [ext]
         rename: {budget: timeout}
         optional: [body]
         defaults: {budget: 30s}
-        fixed: {attachments: true}
         describe: {budget: How long the call may take. It must be above zero.}
       reply:
         add:
-          body: {type: payload, required: true, doc: The worker's reply.}
+          body: {type: bytes, required: true, doc: The worker's reply.}
   withheld:
     - calls: [serve, subscribe_worker, unsubscribe_worker]
       doc: Serving calls needs a session. Use queue.receive, and queue.complete with a result.

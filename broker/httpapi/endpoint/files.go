@@ -68,9 +68,5 @@ func findFile(files []file, item int, isBody bool) *file {
 }
 
 func appendFile(dst []byte, f *file) []byte {
-	dst = fmt.Appendf(dst, `{"id":"%x","size":"%d","url":"/v1/attachment.download?id=%[1]x`, f.ID, f.Size)
-	if f.Size > 0 { // the size of a pipe may be unknown
-		dst = fmt.Appendf(dst, "&size=%d", f.Size)
-	}
-	return append(dst, `"}`...)
+	return fmt.Appendf(dst, `{"id":"%x","size":"%d","url":"/v1/attachment.download?id=%[1]x&size=%[2]d"}`, f.ID, f.Size)
 }

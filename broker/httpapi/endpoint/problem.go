@@ -14,6 +14,7 @@ import (
 // The SDKs' codes for errors that have no number on the wire.
 const (
 	codeInvalid   = "config.invalid"
+	codeOverload  = "request.overload"
 	codeViolation = "protocol.violation"
 )
 

@@ -3,7 +3,11 @@ package endpoint
 import (
 	"context"
 	"crypto/rand"
+	"errors"
+	"fmt"
+	"hash/crc32"
 	"math"
+	"net/http"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -52,10 +56,12 @@ func (x *exchange) checkFile(ctx context.Context, f wire.RPCFile) error {
 	return nil
 }
 
-// awaitResponse returns the only frame with content. An empty last frame may follow it (P-45).
-func (x *exchange) awaitResponse(ctx context.Context) (*wire.RPCResponse, error) {
-	hasContent := func(frame *wire.RPCResponse) bool { return len(frame.Body) > 0 || len(frame.Files) > 0 }
-	reply := &wire.RPCResponse{}
+// response is the reply of rpc.call.
+type response struct{ Body []byte }
+
+// awaitResponse joins the frames of the response, as the SDKs' call does (P-40).
+func (x *exchange) awaitResponse(ctx context.Context) (*response, error) {
+	reply := &response{}
 	for {
 		typ, value, err := x.session.Next(ctx)
 		if err != nil {
@@ -68,17 +74,36 @@ func (x *exchange) awaitResponse(ctx context.Context) (*wire.RPCResponse, error)
 		if err := violation(frame.DecodeValue(value)); err != nil {
 			return nil, err
 		}
-		switch p := failure(frame); {
-		case p != nil:
+		if p := failure(frame); p != nil {
 			return nil, p
-		case hasContent(frame) && hasContent(reply):
-			return nil, FromCode(wire.CodeRPCInvalidSequence, "the worker sent several replies, which only an SDK can receive")
-		case hasContent(frame):
-			reply = frame
 		}
-		if frame.Last {
-			return reply, nil
+		if err := x.join(ctx, reply, frame); err != nil || frame.Last {
+			return reply, err
 		}
+	}
+}
+
+// join appends the body of a frame. A large one is a pipe, which its worker waits for and which no later request could
+// read (T-48), so it is read here.
+func (x *exchange) join(ctx context.Context, reply *response, frame *wire.RPCResponse) error {
+	reply.Body = append(reply.Body, frame.Body...)
+	for block, more := uint32(0), len(frame.Files) > 0; ; block++ {
+		if most := x.Limits.HTTPBodyBytesMax; int64(len(reply.Body)) > most {
+			text := fmt.Sprintf("the worker's reply exceeds %d bytes (http_body_bytes_max), so it needs an SDK", most)
+			return &Problem{Status: http.StatusBadGateway, Code: codeOverload, Message: text, OutcomeUnknown: true}
+		}
+		if !more {
+			return nil
+		}
+		var read wire.AttachmentReadReply
+		err := x.call(ctx, wire.TypeAttachmentRead, &wire.AttachmentReadRequest{ID: frame.Files[0].ID, Block: block}, &read)
+		if err == nil && read.Crc != crc32.Update(block, crc32.IEEETable, read.Data) {
+			err = errors.New("a block does not match its checksum")
+		}
+		if err != nil {
+			return FromCode(wire.CodeRPCBackendError, "reading the worker's reply: "+err.Error())
+		}
+		reply.Body, more = append(reply.Body, read.Data...), len(read.Data) == bounds.AttachmentBlockBytes
 	}
 }
 

@@ -48,14 +48,12 @@ var All = []httpshape.Endpoint{
 		{Name: "body", Kind: "bytes", Path: "Body", Max: 65505, Limit: "rpc_request_body_max", Large: true},
 		{Name: "attachment", Kind: "attachment"},
 		{Name: "timeout", Kind: "duration", Path: "Ext?.Budget", Default: "\"30s\"", Max: 86400000, Limit: "rpc_budget_ms_max", Unit: 1, Waits: true},
-		{Name: "attachments", Kind: "bool", Path: "Attachments?", Default: "true", Fixed: true},
 		{Name: "headers", Kind: "map", Path: "Headers?", Max: 32, Limit: "rpc_headers_max", MaxBytes: 8192, Members: []httpshape.Member{
 			{Name: "key", Kind: "string", Max: 128, Limit: "queue_header_name_bytes_max"},
 			{Name: "value", Kind: "string", Max: 8192, Limit: "rpc_headers_bytes_max"},
 		}},
 	}, Reply: []httpshape.Member{
-		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Large: true},
-		{Name: "attachment", Kind: "attachment"},
+		{Name: "body", Kind: "bytes", Path: "Body", Required: true},
 	}},
 	{Name: "kv.get", Type: 112, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "kv"},

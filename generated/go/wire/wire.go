@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xe96e74c89d9c1faf
+	SpecFingerprint uint64 = 0xa20cd59b12186c8c
 	HelloVersion           = 1
 )
 

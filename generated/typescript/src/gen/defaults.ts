@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.4.0';
-export const specFingerprint = 0xe96e74c89d9c1fafn;
+export const specFingerprint = 0xa20cd59b12186c8cn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

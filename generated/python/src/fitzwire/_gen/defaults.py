@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0xE96E74C89D9C1FAF
+SPEC_FINGERPRINT: Final = 0xA20CD59B12186C8C
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
