@@ -39,8 +39,8 @@ func TestSchemathesis(t *testing.T) {
 	})
 	r := newRig(t, 1)
 	t.Setenv("PYTHONPATH", r.Dir)
-	t.Setenv("SCHEMATHESIS_HOOKS", "short_waits")
-	r.run("cp", r.absolute("testdata/short_waits.py"), r.Dir) // Python writes its cache beside it
+	t.Setenv("SCHEMATHESIS_HOOKS", "fitz_hooks")
+	r.run("cp", r.absolute("testdata/fitz_hooks.py"), r.Dir) // Python writes its cache beside it
 	t.Log(r.run(filepath.Join(tool, "bin", "schemathesis"), "run", r.startSingle()+"/v1/openapi.json",
 		"--seed", cmp.Or(os.Getenv("FITZ_TEST_SEED"), "1"), "--max-examples", *examples, "--no-color",
 		"--phases", "examples,coverage,fuzzing", "--generation-database", "none", "--suppress-health-check", "all",

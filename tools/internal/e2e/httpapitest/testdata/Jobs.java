@@ -10,7 +10,7 @@ public class Jobs {
         client.updateBaseUri(args[0]);
         var queues = new QueueApi(client);
 
-        var sent = queues.queueSend(new QueueSendRequest().route(args[1]).body("Java's job").keepFinished("1h"), null, null);
+        var sent = queues.queueSend(new QueueSendRequest().route(args[1]).body("Java's job").keepFinished("1h"), null);
         var finished = queues.queueWait(new QueueWaitRequest().route(args[1]).id(sent.getId()).wait("30s"));
         System.out.println(finished.getState() + ": " + finished.getResult());
 
