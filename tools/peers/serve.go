@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -110,8 +111,10 @@ func listen(kind, dir string) (addresses, error) {
 		return listenTCP(serveCopies(dir))
 	case natsServer, jetStreamServer:
 		return listenNATS(kind == jetStreamServer, flushes, dir)
-	case etcdServer:
-		return listenEtcd(flushes, dir)
+	case etcdServer, etcdHTTPServer:
+		return listenEtcd(flushes, kind == etcdHTTPServer, dir)
+	case fitzHTTPServer:
+		return listenFitz(dir, "--http-api")
 	}
 	return addresses{}, fmt.Errorf("no server is %q", kind)
 }
@@ -149,7 +152,11 @@ func listenFitz(dir string, args ...string) (addresses, error) {
 	if err != nil {
 		return addresses{}, err
 	}
-	return addresses{b.Addresses()[settings.ListenerTCP.Name], b.Addresses()[settings.ListenerAdmin.Name]}, nil
+	clients := settings.ListenerTCP
+	if slices.Contains(args, "--http-api") {
+		clients = settings.ListenerHTTP
+	}
+	return addresses{b.Addresses()[clients.Name], b.Addresses()[settings.ListenerAdmin.Name]}, nil
 }
 
 func openDisk(dir string, limits *bounds.Limits) (store.Engine, error) {
@@ -203,10 +210,17 @@ func listenNATS(jetStream, flushes bool, dir string) (addresses, error) {
 // etcdBatch is the number of keys in one transaction that fills etcd.
 const etcdBatch = smallest
 
-func listenEtcd(flushes bool, dir string) (addresses, error) {
+func listenEtcd(flushes, gateway bool, dir string) (addresses, error) {
 	c, local := embed.NewConfig(), []url.URL{{Scheme: "http", Host: anyPort}}
 	c.ListenClientUrls, c.ListenPeerUrls = local, local
-	c.Dir, c.LogLevel, c.EnableGRPCGateway = filepath.Join(dir, etcdServer), "error", false
+	c.Dir, c.LogLevel, c.EnableGRPCGateway = filepath.Join(dir, etcdServer), "error", gateway
+	if gateway {
+		address, err := freeAddress()
+		if err != nil {
+			return addresses{}, err
+		}
+		c.ListenClientUrls = []url.URL{{Scheme: "http", Host: address}}
+	}
 	c.UnsafeNoFsync, c.MaxTxnOps = !flushes, etcdBatch
 	e, err := embed.StartEtcd(c)
 	if err != nil {
