@@ -224,6 +224,9 @@ func checkHostileGo(t *testing.T, f output.File) {
 	}
 	for _, group := range file.Comments {
 		for _, c := range group.List {
+			if c.Text == "//go:embed openapi.json" { // the generator's own
+				continue
+			}
 			if strings.HasPrefix(c.Text, "//go:") || strings.HasPrefix(c.Text, "/*") || strings.HasPrefix(c.Text, "// +build") {
 				t.Errorf("%s: the comment %q takes effect", f.Path, c.Text)
 			}
@@ -366,7 +369,7 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"change the signature":  func(s *model.Spec) { send(s).Method.Options = model.NoOptions },
 		"no bool entries":       func(s *model.Spec) { list(s).Paged.More = "entries" },
 		"the same fields":       func(s *model.Spec) { s.Domain("schedule").Operation("cancel").Method.Takes = "entry" },
-		"QUEUE_BATCH_MAX twice": func(s *model.Spec) { send(s).Name = "batch_max" },
+		"QUEUE_BATCH_MAX twice": func(s *model.Spec) { send(s).Name, s.Domain("queue").HTTP = "batch_max", model.HTTP{} },
 		"type lease_held needs": func(s *model.Spec) { query(s).Method.Result = "lease_held" },
 		"ScheduleEntryList twice": func(s *model.Spec) {
 			d := s.Domain("schedule")

@@ -27,7 +27,7 @@ errors:
   KV_UNAUTHORIZED: {code: 1011, domain: kv, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
   KV_INVALID_SUBSCRIPTION_PATTERN: {code: 1012, domain: kv, retry: never, outcome: rejected, class: SelectorInvalid, doc: "the pattern is invalid"}
   KV_SUBSCRIPTION_LIMIT: {code: 1013, domain: kv, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
-  KV_BUSY: {code: 1014, domain: kv, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or transaction table full"}
+  KV_BUSY: {code: 1014, domain: kv, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "not accepted, mailbox or transaction table full"}
   KV_VERSION_CONFLICT: {code: 1015, domain: kv, retry: never, outcome: rejected, class: KvVersionConflict, http_status: 409, doc: "the key does not have the expected version"}
   KV_NOT_AN_INTEGER: {code: 1016, domain: kv, retry: never, outcome: rejected, class: KvError, http_status: 409, doc: "the value is not a signed 64-bit decimal integer, or the sum would overflow"}
   KV_HOLD_LOST: {code: 1017, domain: kv, retry: never, outcome: rejected, class: KvError, http_status: 409, doc: "the held key has expired, or another client has written or removed it"}
@@ -43,7 +43,7 @@ errors:
   STREAM_SUBSCRIPTION_LIMIT: {code: 2011, domain: stream, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   STREAM_BACKEND_ERROR: {code: 2012, domain: stream, retry: never, outcome: unknown, class: StreamError, doc: "storage failure; the request may have been applied"}
   STREAM_RECORD_TOO_LARGE: {code: 2013, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 413, doc: "a record is too large for a READ reply, or the uncommitted batch is over its limit"}
-  STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or session table full"}
+  STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "not accepted, mailbox or session table full"}
   STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 409, doc: "the data was restored or replaced, so the reader's position is not valid"}
   STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 410, doc: "records at the reader's position were removed, and it asked to fail then"}
   STREAM_CONSUMER_NOT_FOUND: {code: 2017, domain: stream, retry: never, outcome: rejected, class: StreamError, http_status: 404, doc: "no consumer feeds the queue"}
@@ -60,7 +60,7 @@ errors:
   QUEUE_INFLIGHT_EXPIRED: {code: 4002, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "reservation expired"}
   QUEUE_MESSAGE_NOT_FOUND: {code: 4003, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 404, doc: "unknown message or reserved by another session"}
   QUEUE_NOT_FOUND: {code: 4004, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 404, doc: "no such queue"}
-  QUEUE_FULL: {code: 4005, domain: queue, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "queue depth, waiter or mailbox limit reached"}
+  QUEUE_FULL: {code: 4005, domain: queue, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "queue depth, waiter or mailbox limit reached"}
   QUEUE_BAD_REQUEST: {code: 4006, domain: queue, retry: never, outcome: rejected, class: QueueError, doc: "malformed, bad route, value out of range"}
   QUEUE_BACKEND_ERROR: {code: 4007, domain: queue, retry: never, outcome: unknown, class: QueueError, doc: "storage failure; the request may have been applied"}
   QUEUE_UNAUTHORIZED: {code: 4009, domain: queue, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
@@ -82,7 +82,7 @@ errors:
   LEASE_INVALID_LIST_PATTERN: {code: 5012, domain: lease, retry: never, outcome: rejected, class: SelectorInvalid, doc: "selector of 410 invalid"}
   RPC_TIMEOUT: {code: 6001, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, http_status: 504, doc: "the worker did not respond in time"}
   RPC_WORKER_NOT_FOUND: {code: 6002, domain: rpc, retry: backoff, outcome: unknown, class: RpcError, http_status: 502, doc: "worker left or was closed during the call"}
-  RPC_BACKPRESSURE: {code: 6003, domain: rpc, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers"}
+  RPC_BACKPRESSURE: {code: 6003, domain: rpc, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "limit on queued calls, matching or registrations reached, or mailbox full; also sent by saturated workers"}
   RPC_ROUTE_NOT_REGISTERED: {code: 6004, domain: rpc, retry: backoff, outcome: rejected, class: RpcError, http_status: 404, doc: "no worker matches"}
   RPC_CORRELATION_NOT_FOUND: {code: 6005, domain: rpc, retry: never, outcome: rejected, class: RpcError, doc: "reserved; this broker never sends it"}
   RPC_INVALID_SEQUENCE: {code: 6006, domain: rpc, retry: never, outcome: unknown, class: RpcError, http_status: 502, doc: "worker broke the frame sequence"}
@@ -102,10 +102,10 @@ errors:
   SCHEDULE_SUBSCRIPTION_LIMIT: {code: 7007, domain: schedule, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   SCHEDULE_INVALID_DELIVERY_MODE: {code: 7008, domain: schedule, retry: never, outcome: rejected, class: ScheduleError, doc: "mode byte not 0 or 1"}
   SCHEDULE_UNAUTHORIZED: {code: 7009, domain: schedule, retry: never, outcome: rejected, class: Unauthorized, doc: "permission denied"}
-  SCHEDULE_BACKEND_ERROR: {code: 7010, domain: schedule, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded and did not execute the request"}
+  SCHEDULE_BACKEND_ERROR: {code: 7010, domain: schedule, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "the broker is overloaded and did not execute the request"}
   SCHEDULE_TIMEOUT: {code: 7011, domain: schedule, retry: never, outcome: unknown, class: ScheduleError, doc: "the request timed out and may have been applied"}
   COMMIT_BAD_REQUEST: {code: 8001, domain: commit, retry: never, outcome: rejected, class: CommitError, doc: "malformed request, no parts, or an invalid lease route"}
-  COMMIT_BUSY: {code: 8002, domain: commit, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "the broker is overloaded or full and did not execute the request"}
+  COMMIT_BUSY: {code: 8002, domain: commit, retry: backoff, outcome: rejected, class: BrokerUnavailable, http_status: 429, doc: "the broker is overloaded or full and did not execute the request"}
   COMMIT_BACKEND_ERROR: {code: 8003, domain: commit, retry: never, outcome: unknown, class: CommitError, doc: "storage failure; the request may have been applied"}
   COMMIT_FENCED: {code: 8004, domain: commit, retry: never, outcome: rejected, class: LeaseFenced, http_status: 409, doc: "the lease is not held with that fencing token in that broker lifetime"}
   COMMIT_LEVEL_UNREACHABLE: {code: 8005, domain: commit, retry: never, outcome: rejected, class: LevelUnreachable, doc: "this broker cannot reach the level: stored needs a disk, and replicated a cluster"}
@@ -126,7 +126,7 @@ errors:
   ATTACHMENT_NOT_FOUND: {code: 10003, domain: attachment, carried_by: "reply of a request that names or reads a payload", retry: never, outcome: rejected, class: AttachmentError, http_status: 404, doc: "the payload is unknown in this family, unfinished, removed, or was cut by a restart"}
   ATTACHMENT_CORRUPT: {code: 10004, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "a block does not match its checksum, or the stored file is damaged or missing"}
   ATTACHMENT_TOO_LARGE: {code: 10005, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 413, doc: "the payload exceeds its size limit"}
-  ATTACHMENT_FULL: {code: 10006, domain: attachment, retry: backoff, outcome: rejected, class: AttachmentError, doc: "the disk, the family's quota or its limit on attachments is full"}
+  ATTACHMENT_FULL: {code: 10006, domain: attachment, retry: backoff, outcome: rejected, class: AttachmentError, http_status: 429, doc: "the disk, the family's quota or its limit on attachments is full"}
   ATTACHMENT_ABORTED: {code: 10007, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 410, doc: "the other end cancelled the pipe, disconnected or stayed idle"}
   ATTACHMENT_BACKEND_ERROR: {code: 10008, domain: attachment, retry: never, outcome: rejected, class: AttachmentError, http_status: 500, doc: "the broker could not store, read or replicate the file"}
   ATTACHMENT_UNAUTHORIZED: {code: 10009, domain: attachment, retry: never, outcome: rejected, class: Unauthorized, doc: "no write permission on the route"}

@@ -78,22 +78,22 @@ func (x *mapper) checkNames(members []*Member) {
 	}
 }
 
-// keys are the two ways in which a Mapping names a field.
-type keys [2]string
+// key is how a Mapping names a field: NAME in the outermost object, and PARENT.NAME below it.
+type key string
 
-func (x *mapper) keysOf(parent, name string) keys {
-	k := keys{name, parent + "." + name}
-	x.seen = append(x.seen, k[:]...)
-	return k
+func (x *mapper) keyOf(parent, name string) key {
+	if parent != "" {
+		name = parent + "." + name
+	}
+	x.seen = append(x.seen, name)
+	return key(name)
 }
 
-func (k keys) in(list []string) bool {
-	return slices.Contains(list, k[0]) || slices.Contains(list, k[1])
-}
+func (k key) in(list []string) bool { return slices.Contains(list, string(k)) }
 
-func (k keys) of(pairs []model.KeyValue) string {
+func (k key) of(pairs []model.KeyValue) string {
 	for _, pair := range pairs {
-		if slices.Contains(k[:], pair.Key) {
+		if pair.Key == string(k) {
 			return pair.Value
 		}
 	}
@@ -102,9 +102,9 @@ func (k keys) of(pairs []model.KeyValue) string {
 
 // object returns the members for the fields of a record.
 func (x *mapper) object(r *descriptor.Record, parent string, via []*descriptor.Field) (members []*Member) {
-	hasReceipt := x.Receipt && r.Value("message_id") != nil && r.Value("token") != nil
+	hasReceipt := x.Receipt && r.Value("message_id") != nil && r.Value("token") != nil && r.Value("token").Role == "capability"
 	for _, f := range r.Values() {
-		k := x.keysOf(parent, f.Name)
+		k := x.keyOf(parent, f.Name)
 		switch {
 		case k.in(x.Hide), f.NamesFiles(), f.NamesUpload(), f.FractionOf != "":
 		case hasReceipt && x.isRequest && (f.Name == "message_id" || f.Name == "sent_at"):
@@ -112,7 +112,7 @@ func (x *mapper) object(r *descriptor.Record, parent string, via []*descriptor.F
 			receipt := httpshape.Member{Name: "receipt", Kind: httpshape.Receipt, Required: true}
 			members = append(members, &Member{Member: receipt, Via: via, Doc: "Names the job and its reservation."})
 		case k.in(x.Inline):
-			members = append(members, x.inline(f, k, via)...)
+			members = append(members, x.inline(f, parent, via)...)
 		default:
 			members = append(members, withAttachment(x.member(r, f, k, via))...)
 		}
@@ -129,7 +129,7 @@ func withAttachment(m *Member) []*Member {
 }
 
 // inline returns the members of a struct for the enclosing object. In a reply, found says whether it is present.
-func (x *mapper) inline(f *descriptor.Field, k keys, via []*descriptor.Field) []*Member {
+func (x *mapper) inline(f *descriptor.Field, parent string, via []*descriptor.Field) []*Member {
 	inner := f
 	if f.Kind == descriptor.List && x.isRequest {
 		inner = f.Elem
@@ -139,7 +139,7 @@ func (x *mapper) inline(f *descriptor.Field, k keys, via []*descriptor.Field) []
 		return nil
 	}
 	via = append(slices.Clone(via), f)
-	members := x.object(inner.Record, f.Name, via)
+	members := x.object(inner.Record, parent, via)
 	if x.isRequest || !f.Optional() {
 		return members
 	}
@@ -147,18 +147,23 @@ func (x *mapper) inline(f *descriptor.Field, k keys, via []*descriptor.Field) []
 		m.Required = false
 	}
 	found := httpshape.Member{Name: "found", Kind: httpshape.Found, Required: true}
-	return slices.Insert(members, 0, &Member{Member: found, Via: via, Doc: cmp.Or(k.of(x.Describe), f.Doc)})
+	doc := cmp.Or(x.keyOf(parent, f.Name).of(x.Describe), f.Doc)
+	return slices.Insert(members, 0, &Member{Member: found, Via: via, Doc: doc})
 }
 
-func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k keys, via []*descriptor.Field) *Member {
+func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k key, via []*descriptor.Field) *Member {
 	m := x.value(f, f.Name)
 	m.Field, m.Via, m.Doc = f, via, cmp.Or(k.of(x.Describe), f.Doc)
-	m.Name = cmp.Or(k.of(x.Negate), k.of(x.Rename), k.of(x.shared), f.Name)
+	m.Name = f.Name
+	if f.Set == "" { // a set's field has the same name in every domain
+		m.Name = cmp.Or(key(f.Name).of(x.shared), f.Name)
+	}
+	m.Name = cmp.Or(k.of(x.Negate), k.of(x.Rename), m.Name)
 	m.Negated = k.of(x.Negate) != ""
 	if m.Negated && m.Kind != httpshape.Bool {
 		x.fail("%s is no bool", f.Name)
 	}
-	m.Large = x.hasFiles && m.Kind == httpshape.Bytes && (f.Name == "body" || f.Name == "value")
+	m.Large = x.hasFiles && m.Kind == httpshape.Bytes && f == cmp.Or(r.Value("body"), r.Value("value"))
 	m.Required = k.in(x.Require) || !f.Optional() && !k.in(x.Optional)
 	for _, other := range r.Values() {
 		if other.FractionOf == f.Name {
@@ -177,7 +182,7 @@ func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k keys, via [
 	return m
 }
 
-func (x *mapper) setDefault(m *Member, k keys) {
+func (x *mapper) setDefault(m *Member, k key) {
 	f := m.Field
 	m.Fixed = k.of(x.Fixed) != ""
 	text := cmp.Or(k.of(x.Fixed), k.of(x.Defaults))

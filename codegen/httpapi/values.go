@@ -44,7 +44,7 @@ func (x *mapper) value(f *descriptor.Field, name string) *Member {
 
 func (x *mapper) variants(union *descriptor.Record, parent string) (members []*Member) {
 	for _, form := range union.Forms {
-		k := x.keysOf(parent, form.Name)
+		k := x.keyOf(parent, form.Name)
 		name := cmp.Or(k.of(x.Rename), form.Name)
 		members = append(members, &Member{
 			Member: httpshape.Member{Name: name, Kind: httpshape.Object, Number: form.Value},

@@ -20,7 +20,7 @@ type Endpoint struct {
 	Request, Reply Mapping
 }
 
-// Mapping is how a JSON object differs from a request or reply. It names fields and variants at any depth, as NAME or
+// Mapping is how a JSON object differs from a request or reply. It names a nested field or variant as
 // PARENT.NAME. The schema of the domain files describes each key.
 type Mapping struct {
 	Hide, Inline, Optional, Require []string

@@ -176,10 +176,10 @@ http:
       custom: true
       request:
         receipt: true
-        rename: {remove: delete, discriminator: type}
-        optional: [metadata, discriminator]
+        rename: {parts.remove: delete, append.discriminator: type}
+        optional: [append.metadata, append.discriminator]
         defaults: {wait: 5s}
-        describe: {increment: Add a number to the value of a key. The result is the new value.}
+        describe: {parts.increment: Add a number to the value of a key. The result is the new value.}
       reply:
         hide: [verdict]
         add:

@@ -710,9 +710,10 @@ http:
   endpoints:
     append:
       operation: append_batch
-      doc: Appends records to one stream, all or none, and returns once they are durable.
+      custom: true
+      doc: Appends records to one stream, all or none, and returns once they are durable. They share 64 KiB; commit.apply takes more.
       request:
-        optional: [metadata, discriminator]
+        optional: [records.metadata, records.discriminator]
         defaults: {wait: 5s}
         negate: {sync: buffered}
         describe: {sync: "Reply before the fsync, so that a crash can lose the records."}

@@ -98,6 +98,10 @@ func customFlow(name string) flow {
 		return receive
 	case "queue.complete", "queue.retry", "queue.reject", "queue.snooze", "queue.release":
 		return settle
+	case "queue.extend", "queue.progress":
+		return useReservation
+	case "stream.append":
+		return appendRecords
 	case "kv.scan":
 		return scan
 	case "kv.hold":

@@ -30,7 +30,8 @@ func (p *parser) file(text []byte, isBody bool) error {
 		return err
 	}
 	if isBody && (named.Size == 0 || named.Size > bounds.AttachmentBodyBytesMax) {
-		return within("size", fmt.Errorf("must be from 1 to %d (attachment_body_bytes_max)", bounds.AttachmentBodyBytesMax))
+		const format = "must be from 1 to %d (attachment_body_bytes_max); give an empty body as text"
+		return within("size", fmt.Errorf(format, bounds.AttachmentBodyBytesMax))
 	}
 	entry := appendItem(fieldToSet(p.root, "Files"+httpshape.Flagged))
 	entry.Set(reflect.ValueOf(file{Index: uint32(p.item), IsBody: isBody, ID: named.ID, Size: named.Size}).Convert(entry.Type()))

@@ -32,6 +32,7 @@ func TestReservationOutlastsItsRequestUntilItIsSettledOrExpires(t *testing.T) {
 	c.ok("queue.get", jobs+id, `"state":"running"`, `"progress":"half"`)
 	c.clock.Advance(2 * time.Second)
 	c.expect(409, "queue.reject", jobs+receipt, "queue.inflight_expired", `"retryable":false`)
+	c.expect(409, "queue.extend", jobs+receipt, "queue.inflight_expired", "has expired")
 
 	c.ok("queue.release", jobs+pick(c.ok("queue.receive", `"route":"queue://a/*/*"`, jobs, `"attempt":2`), "receipt"))
 	c.ok("queue.snooze", jobs+pick(c.ok("queue.receive", jobs, `"attempt":2`), "receipt")+`,"delay":"0s"`)
@@ -39,7 +40,16 @@ func TestReservationOutlastsItsRequestUntilItIsSettledOrExpires(t *testing.T) {
 	receipt = pick(c.ok("queue.receive", jobs, `"attempt":3`, `"last_error":"why"`), "receipt")
 	c.ok("queue.complete", jobs+receipt+`,"result_base64":"/w=="`)
 	c.ok("queue.wait", jobs+id, `"state":"completed"`, `"result_base64":"/w=="`)
-	c.expect(409, "queue.complete", jobs+receipt)
+	for _, name := range []string{"queue.complete", "queue.retry", "queue.extend"} {
+		c.expect(404, name, jobs+receipt, "queue.message_not_found", "already completed")
+	}
+}
+
+// A proxy may take a backend out of service for all families after a 503.
+func TestFullQueueIsNoServerError(t *testing.T) {
+	c := start(t, "--limit=queue_depth_max=1")
+	c.ok("queue.send", jobs+`,"body":""`)
+	c.expect(429, "queue.send", jobs+`,"body":""`, "queue.full", `"retryable":true`)
 }
 
 func TestBodyThatFitsNoDeliveryIsFetched(t *testing.T) {
@@ -88,7 +98,7 @@ func TestFilesStayWithTheirItems(t *testing.T) {
 	c := start(t)
 	one, two := c.upload("queue://a/b/c", "1"), c.upload("queue://a/b/c", "22")
 	c.ok("queue.send_many", jobs+`,"entries":[{"body":"a"},{"body_file":`+one+`},{"body":"c","attachment":`+two+`}]`)
-	c.ok("queue.receive", jobs+`,"count":3,"attachments":true`, `"body":"a"}`, `"body_file":`, `size=1"}}`, `"c","attachment":`, "size=2")
+	c.ok("queue.receive", jobs+`,"count":3`, `"body":"a"}`, `"body_file":`, `size=1"}}`, `"c","attachment":`, "size=2")
 }
 
 func TestCommitReportsSignedResultsAndTheRejectedPart(t *testing.T) {

@@ -52,7 +52,7 @@ func hasKey(pairs []pair, key string) bool {
 
 // stringMap reads a map. The member headers also gets the trace context.
 func (p *parser) stringMap(m *httpshape.Member, text []byte, owner reflect.Value) error {
-	if text[0] != '{' {
+	if text[0] != '{' && string(text) != "[]" { // PHP writes an empty map as an array
 		return errors.New("must be an object whose values are strings")
 	}
 	var pairs []pair

@@ -47,6 +47,7 @@ func within(step string, err error) error {
 
 // parse reads the body and the headers of a request into a pointer to a struct. The error is a *Problem.
 func parse(shape *httpshape.Endpoint, r Request, into any) error {
+	r.Body = bytes.TrimPrefix(r.Body, []byte("\ufeff")) // PowerShell writes a byte order mark
 	switch {
 	case !utf8.Valid(r.Body):
 		return Invalid("", "is not UTF-8; give other bytes under a name that ends in %s", httpshape.Base64Suffix)
@@ -116,8 +117,8 @@ func split(found []given, members []httpshape.Member, text []byte) ([]given, err
 		}
 		found = append(found, given{key, suffix, index, value})
 	}
-	isAbsent := func(g given) bool { return string(g.value) == "null" && g.suffix != httpshape.JSONSuffix }
-	return slices.DeleteFunc(found, isAbsent), nil
+	// That includes NAME_json, for which generated clients send null when it is not set.
+	return slices.DeleteFunc(found, func(g given) bool { return string(g.value) == "null" }), nil
 }
 
 func unknownMember(key string, known []string) error {

@@ -87,19 +87,11 @@ func (x *exchange) keepJobs(ctx context.Context, taken *wire.QueueTakeReply, sec
 		switch {
 		case err == nil:
 			reply.add(taken, i, kept.Granted)
-		case !isGone(err):
+		case lostJob(err) == nil:
 			return nil, err
 		}
 	}
 	return reply, nil
-}
-
-// isGone reports whether an error says that a job or its reservation no longer exists.
-func isGone(err error) bool {
-	p, ok := err.(*Problem)
-	expired, _ := wire.CodeQueueInflightExpired.Info()
-	missing, _ := wire.CodeQueueMessageNotFound.Info()
-	return ok && (p.Code == expired.Text || p.Code == missing.Text)
 }
 
 // fetchBody reads a body that did not fit the reply of TAKE.
@@ -144,14 +136,4 @@ func (x *exchange) releaseJobs(ctx context.Context, jobs []wire.QueueDelivery) {
 		request := wire.QueueSettleRequest{Route: route, Settlements: settlements}
 		_ = x.call(ctx, wire.TypeQueueSettle, &request, &wire.QueueSettleReply{}) // otherwise the reservations expire
 	}
-}
-
-// settle ends one reservation, and fails if that changed nothing.
-func settle(ctx context.Context, x *exchange) (any, error) {
-	reply, err := plain(ctx, x)
-	if err == nil && len(reply.(*wire.QueueSettleReply).Stale) > 0 {
-		const text = "this queue no longer has the job, or its reservation has ended"
-		return nil, FromCode(wire.CodeQueueInflightExpired, text).at("receipt")
-	}
-	return reply, err
 }

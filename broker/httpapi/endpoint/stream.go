@@ -2,9 +2,28 @@ package endpoint
 
 import (
 	"context"
+	"strings"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// appendRecords is the plain flow with advice for records that exceed one request, which has no upload.
+func appendRecords(ctx context.Context, x *exchange) (any, error) {
+	request, reply := &wire.StreamAppendBatchRequest{}, &wire.StreamAppendBatchReply{}
+	if err := x.parse(request); err != nil {
+		return nil, err
+	}
+	value, err := x.encode(request)
+	if err != nil && strings.Contains(err.Error(), "(record_value_max)") {
+		const advice = "send fewer at once, or use commit.apply or body_file"
+		return nil, Invalid("records", "must fit %d bytes together (record_value_max); %s", bounds.RecordValueMax, advice)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return reply, x.callEncoded(ctx, wire.TypeStreamAppendBatch, value, reply)
+}
 
 // readRequest has the SDKs' filter options in place of the encoded filter.
 type readRequest struct {

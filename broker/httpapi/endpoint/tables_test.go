@@ -126,6 +126,7 @@ func FuzzRequestIsSentOrGetsA400(f *testing.F) {
 
 func TestBadInputNamesItsMemberAndIsNotSent(t *testing.T) {
 	const queue, job = `{"route":"queue://a/b/c",`, `{"route":"queue://a/b/c","body":"x",`
+	half := `{"body":"` + strings.Repeat("x", bounds.RecordValueMax/2) + `"}`
 	nested := func(n int) string {
 		return queue + `"body_json":` + strings.Repeat("[", n) + strings.Repeat("]", n) + "}"
 	}
@@ -163,6 +164,7 @@ func TestBadInputNamesItsMemberAndIsNotSent(t *testing.T) {
 		{"queue.complete", queue + `"receipt":"00"}`, "receipt", "queue.receive"},
 		{"queue.complete", queue + `"outcome":"reject"}`, "outcome", "unknown member"},
 		{"queue.peek", queue + `"state":0}`, "state", "one of ready, delayed"},
+		{"stream.append", `{"route":"stream://a/b/c","records":[` + half + "," + half + `]}`, "records", "commit.apply"},
 		{"commit.apply", `{"parts":[{"put":{},"send":{}}]}`, "parts[0]", "exactly one"},
 		{"rpc.call", `{"route":"rpc://a/b","timeout":"0s"}`, "timeout", "above zero"},
 		{"rpc.call", `{"route":"rpc://a/b","headers":{"":""}}`, "headers", "empty name"},
@@ -178,9 +180,18 @@ func TestBadInputNamesItsMemberAndIsNotSent(t *testing.T) {
 	}
 }
 
+func TestUnsetMembersOfAGeneratedClientAreAbsent(t *testing.T) {
+	var s script
+	var sent wire.QueueEnqueueRequest
+	_, err := s.run(t, "queue.send", "\ufeff"+`{"route":"queue://a/b/c","body":"x","body_json":null,"delay":null,"headers":[]}`)
+	if err != errSent || sent.DecodeValue(s.last) != nil || string(sent.Body) != "x" || sent.HasDelay || sent.HasHeaders {
+		t.Errorf("got %+v, %v", sent, err)
+	}
+}
+
 func TestMissingEndpointNamesTheAlternative(t *testing.T) {
 	for name, want := range map[string]string{
-		"lease.acquire": "kv.hold", "rpc.serve": "queue.receive", "kv.begin": "commit.apply",
+		"lease.acquire": "kv.hold", "rpc.serve": "queue.receive", "kv.begin": "commit.apply", "queue.ack": "queue.complete",
 		"queue.enqueue": "Use queue.send.", "queue.recieve": "did you mean queue.receive?",
 	} {
 		if _, p := Find(name); p == nil || p.Status != http.StatusNotFound || !strings.Contains(p.Message, want) {

@@ -230,7 +230,7 @@ var All = []httpshape.Endpoint{
 		{Name: "reservation", Kind: "duration", Path: "Reservation", Default: "\"30s\"", Min: 1, Max: 604800, Limit: "queue_reservation_secs_max", Unit: 1000},
 		{Name: "count", Kind: "integer", Path: "Batch", Default: "\"1\"", Min: 1, Max: 1024, Limit: "queue_batch_max"},
 		{Name: "wait", Kind: "duration", Path: "Wait", Default: "\"0s\"", Max: 30, Limit: "queue_wait_secs_max", Unit: 1000, Waits: true},
-		{Name: "attachments", Kind: "bool", Path: "Attachments?"},
+		{Name: "attachments", Kind: "bool", Path: "Attachments?", Default: "true"},
 	}, Reply: []httpshape.Member{
 		{Name: "jobs", Kind: "array", Path: "Deliveries", Required: true, Members: []httpshape.Member{
 			{Kind: "object", Members: []httpshape.Member{
@@ -251,14 +251,14 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "reservation", Kind: "duration", Path: "Reservation", OmitZero: true, Unit: 1},
 	}},
-	{Name: "queue.extend", Type: 212, Request: []httpshape.Member{
+	{Name: "queue.extend", Type: 212, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Required: true},
 		{Name: "reservation", Kind: "duration", Path: "Reservation", Default: "\"30s\"", Min: 1, Max: 604800, Limit: "queue_reservation_secs_max", Unit: 1000},
 	}, Reply: []httpshape.Member{
 		{Name: "reservation", Kind: "duration", Path: "Granted", Required: true, Unit: 1},
 	}},
-	{Name: "queue.progress", Type: 223, Request: []httpshape.Member{
+	{Name: "queue.progress", Type: 223, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Required: true},
 		{Name: "progress", Kind: "string", Path: "Progress", Required: true, Max: 256, Limit: "queue_progress_bytes_max"},
@@ -540,7 +540,7 @@ var All = []httpshape.Endpoint{
 	}, Reply: []httpshape.Member{
 		{Name: "count", Kind: "long", Path: "Count", Required: true},
 	}},
-	{Name: "stream.append", Type: 610, Request: []httpshape.Member{
+	{Name: "stream.append", Type: 610, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},
 		{Name: "records", Kind: "array", Path: "Records", Required: true, Max: 1024, Limit: "stream_append_records_max", Members: []httpshape.Member{
 			{Kind: "object", Max: 65535, Limit: "record_value_max", Members: []httpshape.Member{
@@ -913,6 +913,10 @@ var Alternatives = []httpshape.Alternative{
 	{Name: "queue.subscribe", Advice: "Call queue.receive with a wait in a loop."},
 	{Name: "queue.unsubscribe", Advice: "Call queue.receive with a wait in a loop."},
 	{Name: "queue.reserve", Advice: "Call queue.receive with a wait in a loop."},
+	{Name: "queue.ack", Advice: "Use queue.complete."},
+	{Name: "queue.nack", Advice: "Use queue.retry or queue.reject."},
+	{Name: "queue.retry_dead", Advice: "Use the admin API, or fitz queue dead retry."},
+	{Name: "queue.requeue", Advice: "Use the admin API, or fitz queue dead retry."},
 	{Name: "queue.enqueue", Advice: "Use queue.send."},
 	{Name: "queue.submit", Advice: "Use queue.send."},
 	{Name: "queue.enqueue_batch", Advice: "Use queue.send_many."},
@@ -964,7 +968,7 @@ var Statuses = []httpshape.Status{
 	{Code: 1011, Status: 403},
 	{Code: 1012, Status: 400},
 	{Code: 1013, Status: 400},
-	{Code: 1014, Status: 503},
+	{Code: 1014, Status: 429},
 	{Code: 1015, Status: 409},
 	{Code: 1016, Status: 409},
 	{Code: 1017, Status: 409},
@@ -980,7 +984,7 @@ var Statuses = []httpshape.Status{
 	{Code: 2011, Status: 400},
 	{Code: 2012, Status: 500},
 	{Code: 2013, Status: 413},
-	{Code: 2014, Status: 503},
+	{Code: 2014, Status: 429},
 	{Code: 2015, Status: 409},
 	{Code: 2016, Status: 410},
 	{Code: 2017, Status: 404},
@@ -997,7 +1001,7 @@ var Statuses = []httpshape.Status{
 	{Code: 4002, Status: 409},
 	{Code: 4003, Status: 404},
 	{Code: 4004, Status: 404},
-	{Code: 4005, Status: 503},
+	{Code: 4005, Status: 429},
 	{Code: 4006, Status: 400},
 	{Code: 4007, Status: 500},
 	{Code: 4009, Status: 403},
@@ -1019,7 +1023,7 @@ var Statuses = []httpshape.Status{
 	{Code: 5012, Status: 400},
 	{Code: 6001, Status: 504},
 	{Code: 6002, Status: 502},
-	{Code: 6003, Status: 503},
+	{Code: 6003, Status: 429},
 	{Code: 6004, Status: 404},
 	{Code: 6005, Status: 400},
 	{Code: 6006, Status: 502},
@@ -1039,10 +1043,10 @@ var Statuses = []httpshape.Status{
 	{Code: 7007, Status: 400},
 	{Code: 7008, Status: 400},
 	{Code: 7009, Status: 403},
-	{Code: 7010, Status: 503},
+	{Code: 7010, Status: 429},
 	{Code: 7011, Status: 500},
 	{Code: 8001, Status: 400},
-	{Code: 8002, Status: 503},
+	{Code: 8002, Status: 429},
 	{Code: 8003, Status: 500},
 	{Code: 8004, Status: 409},
 	{Code: 8005, Status: 400},
@@ -1063,7 +1067,7 @@ var Statuses = []httpshape.Status{
 	{Code: 10003, Status: 404},
 	{Code: 10004, Status: 500},
 	{Code: 10005, Status: 413},
-	{Code: 10006, Status: 503},
+	{Code: 10006, Status: 429},
 	{Code: 10007, Status: 410},
 	{Code: 10008, Status: 500},
 	{Code: 10009, Status: 403},

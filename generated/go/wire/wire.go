@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xa20cd59b12186c8c
+	SpecFingerprint uint64 = 0xb03bb38cbc174f39
 	HelloVersion           = 1
 )
 

@@ -3,7 +3,7 @@ ranges:
   door: {from: 200, to: 299}
 errors:
   LINE_LOST: {code: 100, domain: line, carried_by: ended, retry: backoff, class: Lost, doc: gone}
-  DOOR_BAD: {code: 200, domain: door, retry: never, outcome: rejected, class: DoorError, doc: malformed}
+  DOOR_BAD: {code: 200, domain: door, retry: never, outcome: rejected, class: DoorError, doc: malformed, http_status: 400}
   DOOR_DENIED: {code: 201, domain: door, retry: never, outcome: rejected, class: DoorError, doc: no permission}
   DOOR_FULL: {code: 202, domain: door, retry: backoff, outcome: unknown, class: DoorError, doc: not accepted}
 local:

@@ -129,6 +129,7 @@ operations:
     other_reply: {name: linger_long, doc: Wait for several., fields: [{include: crowd}]}
     errors: [DOOR_FULL, DOOR_BAD]
     envelope: coded
+    sessionless: false
 messages:
   moved:
     message: 204
@@ -152,6 +153,26 @@ reasons:
     values:
       locked: {text: locked, clause: T-04, doc: Locked.}
 handler: broker/door
+http:
+  rename: {route: door}
+  endpoints:
+    turn:
+      operation: unlock
+      custom: true
+      streams: json
+      request:
+        hide: [key]
+        inline: [key]
+        optional: [patience]
+        require: [route]
+        rename: {patience: wait}
+        negate: {key: keyless}
+        defaults: {patience: 1s}
+        fixed: {count: 1}
+        describe: {route: Which one.}
+        receipt: false
+        add: {note: {type: string, required: true, doc: For the log.}}
+  withheld: [{calls: [kick], doc: Turn it.}]
 declares:
   clauses:
     DOOR-01: {doc: A door is shut at first., later: more work}
