@@ -22,6 +22,7 @@ import (
 
 	"github.com/fitzwire/fitz/conformance/driver"
 	"github.com/fitzwire/fitz/conformance/oracle"
+	"github.com/fitzwire/fitz/conformance/rawpeer"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/conformance/vectors"
 )
@@ -45,6 +46,19 @@ type Config struct {
 	QUIC     bool                         // clients reach their links over QUIC in place of TCP
 	Traces   bool                         // keep frames, events and steps of cases that pass too
 	Progress func(done, all int, c *Case) // after each case; calls do not overlap
+
+	// Detour, unless nil, executes the requests of peers, such as over HTTP. It waits for the reply, so it suits only
+	// scenarios without the step start. Calls may overlap.
+	Detour func(context.Context, PeerRequest) (oracle.Record, error)
+}
+
+// PeerRequest is a request that a scenario gives to a peer.
+type PeerRequest struct {
+	Scenario  *scenario.Scenario
+	Peer      *rawpeer.Peer
+	WebSocket string // the address of that listener of the default broker
+	Message   string
+	Value     oracle.Value
 }
 
 // DriverSource starts the drivers of one client.

@@ -117,6 +117,13 @@ func (x *exec) begin(ctx context.Context, s *scenario.Step) (running, error) {
 		if err != nil {
 			return running{}, err
 		}
+		if x.engine.Detour != nil {
+			reply, err := x.engine.Detour(ctx, PeerRequest{
+				Scenario: x.cell.Scenario, Peer: p, Message: name, Value: wire(args),
+				WebSocket: x.address(scenario.DefaultBroker, scenario.WebSocket),
+			})
+			return running{ended: new(replied(x.spec, reply))}, err
+		}
 		call, err := p.Start(ctx, name, wire(args))
 		return running{peer: call}, encoding(err)
 	}

@@ -255,6 +255,9 @@ func (p *Peer) clientHello(fingerprint uint64) (oracle.Record, error) {
 	return oracle.Record{Message: clientHello, Form: oracle.Control, Value: value}, nil
 }
 
+// Options returns how the peer connected.
+func (p *Peer) Options() Options { return p.options }
+
 // Trace returns the log of the peer.
 func (p *Peer) Trace() *trace.Log { return p.log }
 

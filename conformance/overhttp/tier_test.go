@@ -1,0 +1,4 @@
+// The tests build and start brokers.
+//
+//fitz:tier programs
+package overhttp
