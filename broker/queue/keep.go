@@ -117,6 +117,9 @@ func renew(f *family, s peer.Session, j *backlog.Job, until clock.Instant) {
 	if j.Holder() != s.Number() {
 		f.jobs.Transfer(j, f.workers.Worker(s).Session.Number(), termsOf(s, j.Settles()))
 	}
+	if peer.IsShort(s) {
+		j.MarkSessionless()
+	}
 	if j.Kept() {
 		until = max(until, j.At)
 	}

@@ -103,7 +103,7 @@ func (x *diagnosis) examineLane(l *backlog.Lane, p domain.Payload) {
 	x.walked += walked
 	served := false
 	switch {
-	case !asked && !q.Attended():
+	case !asked && !q.Attended() && !q.Polled():
 		note(wire.QueueStallCauseNoWorker)
 	case matching.Stranded(l):
 		note(wire.QueueStallCauseStranded)

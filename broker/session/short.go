@@ -54,6 +54,9 @@ func (s Short) End() {
 	s.hub.remove(s.Session)
 }
 
+// IsShort is what peer.IsShort asks.
+func (s *Session) IsShort() bool { return s.door.short }
+
 // Fleeting reports whether the session is that of an HTTP request that has not waited for a second. Lists
 // of clients leave it out.
 func (s *Session) Fleeting() bool {

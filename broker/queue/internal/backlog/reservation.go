@@ -49,6 +49,7 @@ func (b *Backlog) attach(j *Job) {
 // detach undoes attach.
 func (b *Backlog) detach(j *Job) {
 	j.Queue.untrackSlot(j)
+	b.notePoller(j)
 	h := b.holders[j.holder]
 	if h == nil {
 		return

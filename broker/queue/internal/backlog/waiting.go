@@ -8,12 +8,14 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 )
 
 // waiting finds what has waited longest in a queue without a walk over its jobs. A queue has
 // it from its first blocked job or held slot on.
 type waiting struct {
 	inGroups, onKeys *btree.BTreeG[*Job] // the blocked jobs with and without a group, by when they were due
+	polledUntil      clock.Instant       // see Polled
 	slots            list.List           // of HeldSlot, the oldest first
 	slotOf           map[*Job]*list.Element
 }
@@ -79,7 +81,27 @@ func (j *Job) Blocker() Blocker {
 }
 
 // Unattended reports whether the job is reserved, and its holder is gone.
-func (j *Job) Unattended() bool { return j.state == Reserved && j.holder == 0 }
+func (j *Job) Unattended() bool {
+	return j.state == Reserved && j.holder == 0 && !j.terms.Has(outcome.Sessionless)
+}
+
+// MarkSessionless notes that the worker continues without a session, until the reservation ends.
+func (j *Job) MarkSessionless() { j.terms |= outcome.Sessionless }
+
+// pollerMemory is how long a worker without a session counts for a queue after it last showed itself.
+const pollerMemory = time.Minute
+
+// notePoller remembers such a worker when it leaves a reservation that has not expired.
+func (b *Backlog) notePoller(j *Job) {
+	if j.terms.Has(outcome.Sessionless) && j.At > b.Env.Clock.Now() {
+		j.Queue.ownWaiting().polledUntil = b.Env.Clock.Now().Add(pollerMemory)
+	}
+}
+
+// Polled reports whether a worker without a session has recently held one of the queue's jobs.
+func (q *Queue) Polled() bool {
+	return q.waiting != nil && q.backlog.Env.Clock.Now() < q.waiting.polledUntil
+}
 
 // trackSlot lists a reservation as a held slot if it has become one.
 func (b *Backlog) trackSlot(j *Job) {
@@ -108,7 +130,7 @@ func (q *Queue) HeldSlots() (count uint64, oldest HeldSlot) {
 	return uint64(q.waiting.slots.Len()), q.waiting.slots.Front().Value.(HeldSlot)
 }
 
-// Attended reports whether a connected worker has reserved one of the queue's jobs.
+// Attended reports whether a worker that is not gone has reserved one of the queue's jobs.
 func (q *Queue) Attended() bool {
 	held, _ := q.HeldSlots()
 	return q.Count(Reserved)+q.Count(Stub) > held

@@ -37,6 +37,8 @@ const (
 	RisksOwnLast                     // any loss uses the last of a job's own attempts, as release 0.3.0 promises
 	KeepsLast                        // a last attempt starts with its KEEP
 	AwaitsKeep                       // this handler does not run unless the reservation is kept
+	// Sessionless means that the worker has a session only during each request. It changes no outcome.
+	Sessionless
 )
 
 // Has reports whether a term applies.
