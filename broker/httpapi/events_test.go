@@ -31,6 +31,9 @@ func TestStreamResumesAfterItsLastEventInEveryScope(t *testing.T) {
 	for offset, selector := range []string{"a/b/c", "a/b/*", "a/**", "*/b/c"} {
 		path := fmt.Sprintf("stream.follow?selector=stream://%s&from=%d", selector, offset)
 		id := strings.Fields(r.follow(path).next("event: record", "first"))[1]
+		c.send("GET stream.follow?selector=stream://a/b/x", "", "Last-Event-ID: "+id).expect(400, "same selector")
+		mark, _, _ := strings.Cut(id, "-")
+		c.send("GET "+path, "", "Last-Event-ID: "+mark+"-7-1").expect(409, "log_replaced")
 		resumed = append(resumed, r.follow(path, "Last-Event-ID: "+id))
 	}
 	add("a/b/c", "third")
@@ -39,7 +42,6 @@ func TestStreamResumesAfterItsLastEventInEveryScope(t *testing.T) {
 		stream.next("third")
 	}
 	c.send("GET stream.follow?selector=stream://**", "", "Last-Event-ID: 7").expect(400, "Last-Event-ID")
-	c.send("GET stream.follow?selector=stream://**", "", "Last-Event-ID: 7-1").expect(409, "log_replaced")
 	c.call("stream.delete", `"route":"stream://a/b/c"`)
 	r.follow("stream.follow?selector=stream://a/b/*").next("event: removed", `"count":"3"`)
 }

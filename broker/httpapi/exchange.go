@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -19,16 +20,13 @@ type exchange struct {
 	control  *http.ResponseController
 	accepted *transport.Accepted
 
-	query    map[string]string
-	session  *shortSession // nil until the request's head has passed its checks
-	bodyRead bool
-	reserved int64  // of Server.Bodies
-	begun    string // the response's content type, once its head is written
+	query     map[string]string
+	session   *shortSession // nil until the request's head has passed its checks
+	bodyRead  bool
+	reserved  int64  // of Server.Bodies
+	transfers bool   // it counts for Server.Transfers
+	begun     string // the response's content type, once its head is written
 }
-
-// unreadBodyMs is how long the rest of a rejected body is read off, so that its sender gets the response and
-// not a reset.
-const unreadBodyMs = 500
 
 // after returns a deadline for a socket, whose time is real.
 func after(ms int64) time.Time { return time.Now().Add(time.Duration(ms) * time.Millisecond) }
@@ -41,9 +39,6 @@ func (x *exchange) begin(status int, contentType string) {
 	header.Set("Cache-Control", "no-store")
 	if x.session == nil || !x.session.usable() || !x.bodyRead {
 		header.Set("Connection", "close")
-	}
-	if !x.bodyRead {
-		_ = x.control.SetReadDeadline(after(unreadBodyMs)) // fails only on a closed connection
 	}
 	x.begun = contentType
 	x.server.Metrics.HTTPRequestsTotal.WithLabelValues(strconv.Itoa(status)).Inc()
@@ -100,8 +95,31 @@ func (x *exchange) fail(err error) {
 
 // close ends the session. The response is written by then, so a drain waits for it.
 func (x *exchange) close() {
+	if x.transfers {
+		x.server.Transfers.Release(x.session.short.Family(), transferBytes)
+	}
 	if x.session != nil {
 		x.server.Bodies.Release(x.session.short.Family(), x.reserved)
 		x.session.close()
+	}
+	if !x.bodyRead {
+		x.discardBody()
+	}
+}
+
+// A rejected body is read off while so many bytes arrive in so much time.
+const (
+	discardBytes = 8 << 10
+	discardMs    = 500
+)
+
+// discardBody reads off a rejected body, for about connect_wait_ms at most. Many clients read the response only
+// after they have sent everything, and would otherwise see just a broken connection.
+func (x *exchange) discardBody() {
+	for end := after(x.server.Limits.ConnectWaitMs); time.Now().Before(end); {
+		_ = x.control.SetReadDeadline(after(discardMs)) // on a closed connection the read fails
+		if _, err := io.CopyN(io.Discard, x.request.Body, discardBytes); err != nil {
+			return
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -20,6 +21,16 @@ const (
 	transferBytes = 3 * blockBytes
 )
 
+// reserveTransfer counts a transfer's memory until the request ends. Transfers last long, so they leave room for
+// the requests that complete jobs.
+func (x *exchange) reserveTransfer() error {
+	x.transfers = x.server.Transfers.Take(x.session.short.Family(), transferBytes)
+	if !x.transfers {
+		return transient(http.StatusServiceUnavailable, sdk.CodeRequestOverload, "transfers have reached half of http_bodies_total_bytes_max")
+	}
+	return x.reserve(transferBytes)
+}
+
 // upload stores the request's body as a file, and answers with the reference that other requests take.
 func upload(x *exchange) error {
 	target, err := x.routeParameter("route")
@@ -29,7 +40,7 @@ func upload(x *exchange) error {
 	if limit := x.server.Limits.AttachmentBytesMax; x.request.ContentLength > limit {
 		return endpoint.FromCode(wire.CodeAttachmentTooLarge, fmt.Sprintf("the body exceeds %d bytes (attachment_bytes_max)", limit))
 	}
-	if err := x.reserve(transferBytes); err != nil {
+	if err := x.reserveTransfer(); err != nil {
 		return err
 	}
 	ctx := x.request.Context()
@@ -70,10 +81,10 @@ func writeBlocks(x *exchange, key [16]byte) (size int64, _ error) {
 func download(x *exchange) error {
 	decoded, err := hex.DecodeString(x.query["id"])
 	if err != nil || len(decoded) != 16 {
-		return endpoint.Invalid("id", "the query parameter id must be 32 hexadecimal digits")
+		return endpoint.Invalid("id", "must be 32 hexadecimal digits")
 	}
 	id := [16]byte(decoded)
-	if err := x.reserve(transferBytes); err != nil {
+	if err := x.reserveTransfer(); err != nil {
 		return err
 	}
 	if text, given := x.query["size"]; given {
@@ -99,7 +110,7 @@ func download(x *exchange) error {
 
 // checkSize parses a size and checks that the file ends there, because a wrong Content-Length would cut it.
 func checkSize(x *exchange, id [16]byte, text string) (uint64, error) {
-	wrong := endpoint.Invalid("size", "the query parameter size must be the file's length in bytes")
+	wrong := endpoint.Invalid("size", "must be the file's length in bytes")
 	size, err := strconv.ParseUint(text, 10, 47) // so that a block's number has 32 bits
 	if err != nil {
 		return 0, wrong

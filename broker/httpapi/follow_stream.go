@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"strconv"
 	"strings"
 	"time"
@@ -20,14 +21,22 @@ type streamPage struct {
 }
 
 // eventID names a position and the data that it belongs to, so that a resumed stream notices a restore (S-79).
-func (p *streamPage) eventID(position uint64) string { return fmt.Sprint(p.DataID, "-", position) }
+func (p *streamPage) eventID(selector string, position uint64) string {
+	return fmt.Sprint(selectorMark(selector), p.DataID, "-", position)
+}
+
+// selectorMark begins an event's id, because the position would skip records of another selector.
+func selectorMark(selector string) string {
+	return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(selector)))
+}
 
 // followStream sends the records that match a selector. It reads a page only when the last one is written.
 func followStream(x *exchange) error {
 	if id := x.request.Header.Get("Last-Event-ID"); id != "" {
-		dataID, position, _ := strings.Cut(id, "-")
-		if !isNumber(dataID) || !isNumber(position) {
-			return endpoint.Invalid("Last-Event-ID", "Last-Event-ID must be the id of an event of this stream")
+		rest, marked := strings.CutPrefix(id, selectorMark(x.query["selector"]))
+		dataID, position, _ := strings.Cut(rest, "-")
+		if !marked || !isNumber(dataID) || !isNumber(position) {
+			return endpoint.Invalid("Last-Event-ID", "must be the id of an event of the same selector")
 		}
 		x.query["data_id"], x.query["from"] = dataID, position
 	}
@@ -71,7 +80,7 @@ func (p *streamPage) events(selector string) (events []byte, _ error) {
 			return nil, err
 		}
 		offset := [...]uint64{at.Global, at.Realm, at.Area, at.Resource}[scope]
-		events = appendEvent(events, "record", p.eventID(offset+1), data)
+		events = appendEvent(events, "record", p.eventID(selector, offset+1), data)
 	}
 	return events, nil
 }

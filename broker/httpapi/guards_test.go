@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -15,8 +16,8 @@ const job = `{` + jobs + `,"body":"x"}`
 
 func TestOffUnlessConfigured(t *testing.T) {
 	r := start(t, "--http-api=false")
-	if status, _ := brokertest.Get(t, r.broker.Addresses()["http"], "/v1/openapi.json", ""); status != 400 {
-		t.Errorf("status %d, want that of a bad upgrade", status)
+	if status, body := brokertest.Get(t, r.broker.Addresses()["http"], "/v1/openapi.json", ""); status != 400 || !strings.Contains(body, "--http-api") {
+		t.Errorf("got %d %s", status, body)
 	}
 	if strings.Contains(r.admin("/metrics"), `transport="http"`) {
 		t.Error("the API has metrics")
@@ -95,14 +96,14 @@ func TestBodyLimit(t *testing.T) {
 }
 
 func TestEndlessBodiesEnd(t *testing.T) {
-	r := start(t, "--limit", "attachment_bytes_max=2MiB")
-	chunk := fmt.Appendf(nil, "1000\r\n%4096s\r\n", "")
+	r := start(t, "--limit", "attachment_bytes_max=2MiB", "--limit", "connect_wait_ms=1s")
+	chunk := fmt.Appendf(nil, "8000\r\n%32768s\r\n", "")
 	for path, contentType := range map[string]string{"queue.send": "Content-Type: application/json", uploadPath: rawType} {
 		c := r.dial().send("POST "+path, "", contentType, "Transfer-Encoding: chunked")
 		stopped := make(chan error, 1)
 		go func() {
 			var err error
-			for err == nil {
+			for pace := time.Tick(time.Millisecond); err == nil; <-pace {
 				_, err = c.conn.Write(chunk)
 			}
 			stopped <- err
@@ -167,4 +168,34 @@ func TestStreamingRoutesNeedTheirPermission(t *testing.T) {
 	download := "GET attachment.download?id=" + member(r.dial().send("POST "+uploadPath, "x", rawType, dev).expect(200), "id")
 	r.dial().send(download, "", r.bearer("ops", "queue://**")).expect(404)
 	r.dial().send(download, "", dev).expect(200, "x")
+}
+
+func TestClientThatSendsEverythingFirstGetsItsRejection(t *testing.T) {
+	r := start(t, "--auth", "token")
+	body := strings.Repeat(" ", 12<<20) // more than the sockets hold
+	r.dial().send("POST queue.send", body).expect(401)
+	r.dial().send("POST queue.send", body, r.bearer("dev", "queue://**")).expect(413)
+}
+
+func TestIdleConnectionsGiveWay(t *testing.T) {
+	r := start(t, "--limit", "connections_max=4")
+	waiting := r.dial().send("POST queue.receive", `{`+jobs+`,"wait":"20s"}`)
+	r.awaitParked()
+	for range 10 {
+		r.dial().call("queue.receive", jobs)
+	}
+	r.dial().send("POST queue.send", job).expect(200)
+	waiting.expect(200, "receipt")
+}
+
+func TestTransfersLeaveRoomForOtherRequests(t *testing.T) {
+	r := start(t, "--limit", "http_bodies_total_bytes_max=2MiB")
+	begin := func() *client {
+		return r.dial().send("POST "+uploadPath, "", rawType, "Content-Length: 1", "Expect: 100-continue")
+	}
+	for range 4 {
+		begin().head(100)
+	}
+	begin().expect(503, "half of http_bodies_total_bytes_max")
+	r.dial().send("POST queue.send", job+strings.Repeat(" ", 900_000)).expect(200)
 }

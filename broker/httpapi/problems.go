@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
@@ -11,9 +12,7 @@ import (
 
 // rejection is the problem of a request that cannot succeed as it is.
 func rejection(status int, format string, args ...any) *endpoint.Problem {
-	p := endpoint.Invalid("", format, args...)
-	p.Status = status
-	return p
+	return &endpoint.Problem{Status: status, Code: string(sdk.CodeConfigInvalid), Message: fmt.Sprintf(format, args...)}
 }
 
 // denial is the problem of a request whose sender is not admitted.

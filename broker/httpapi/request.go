@@ -50,7 +50,7 @@ func (x *exchange) parseQuery(known []string) error {
 		case !slices.Contains(known, name):
 			return endpoint.Invalid("", "unknown query parameter %.64q; this path takes %s", name, cmp.Or(strings.Join(known, " and "), "none"))
 		case len(values) > 1 || !utf8.ValidString(values[0]):
-			return endpoint.Invalid(name, "%s must be given once, as UTF-8", name)
+			return endpoint.Invalid(name, "must be given once, as UTF-8")
 		}
 		x.query[name] = values[0]
 	}
@@ -61,7 +61,7 @@ func (x *exchange) parseQuery(known []string) error {
 func (x *exchange) routeParameter(name string) (string, error) {
 	value := x.query[name]
 	if value == "" || len(value) > bounds.RouteBytesMax {
-		return "", endpoint.Invalid(name, "the query parameter %s must have 1 to %d bytes", name, bounds.RouteBytesMax)
+		return "", endpoint.Invalid(name, "this query parameter must have 1 to %d bytes", bounds.RouteBytesMax)
 	}
 	return value, nil
 }

@@ -39,6 +39,7 @@ type Server struct {
 	// Anonymous and Loopback describe the listener, and decide which Host headers it accepts.
 	Anonymous, Loopback bool
 	Bodies              *share.Pool // http_bodies_total_bytes_max, shared by all listeners
+	Transfers           *share.Pool // the part of Bodies that files may take
 	Metrics             *metrics.Broker
 	// Ready reports whether the broker has started and is not draining.
 	Ready func() bool

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/httpapi/endpoint"
@@ -34,6 +35,7 @@ type shortSession struct {
 
 	ended     <-chan struct{}
 	stopWatch func() bool
+	closed    atomic.Bool
 }
 
 // record is one message from the broker. label is 0 unless it is a correlated reply.
@@ -50,12 +52,19 @@ const lastWords = time.Second
 func openSession(server *Server, accepted *transport.Accepted, writes bool) *shortSession {
 	open, end := context.WithCancel(context.Background())
 	s := &shortSession{mailbox: newMailbox(accepted, end), writes: writes, ended: open.Done()}
-	s.stopWatch = context.AfterFunc(open, func() { time.AfterFunc(lastWords, accepted.Reset) })
+	s.stopWatch = context.AfterFunc(open, func() {
+		time.AfterFunc(lastWords, func() {
+			if !s.closed.Load() {
+				accepted.Reset()
+			}
+		})
+	})
 	s.short = server.Open(s.mailbox, accepted)
 	return s
 }
 
 func (s *shortSession) close() {
+	s.closed.Store(true)
 	s.stopWatch()
 	s.short.End()
 }
@@ -256,10 +265,13 @@ func (s *shortSession) receive(ctx context.Context) (record, error) {
 // whyEnded returns the problem of a request whose session the broker has ended.
 func (s *shortSession) whyEnded() error {
 	reason := s.short.Reason()
+	if !s.admitted {
+		return transient(http.StatusServiceUnavailable, sdk.CodeConnRefused, "the broker does not admit this client now: "+reason)
+	}
 	p := transient(http.StatusServiceUnavailable, sdk.CodeConnLost, "the broker has ended the request: "+reason)
 	if reason == wire.CloseAccessWithdrawn.Name {
 		p = denial(http.StatusUnauthorized, "the credential has expired or was withdrawn")
 	}
-	p.OutcomeUnknown = s.admitted && s.writes
+	p.OutcomeUnknown = s.writes
 	return p
 }

@@ -143,3 +143,25 @@ func TestRequestsFloodNeitherLogNorConsole(t *testing.T) {
 	r.clock.Advance(time.Second)
 	r.contains(r.admin("/v1/sessions"), `"http"`)
 }
+
+// Q-85: the end of a request is not the loss of a worker.
+func TestWorkerCountsBetweenItsRequests(t *testing.T) {
+	r := start(t, "--limit", "queue_stall_ms=2s")
+	c := r.dial()
+	expectAfter := func(d time.Duration, cause string) {
+		t.Helper()
+		r.awaitNoSession()
+		r.clock.Advance(d)
+		if info := c.call("queue.info", jobs, cause); strings.Contains(info, `"held_slot"`) {
+			t.Errorf("a slot is held: %s", info)
+		}
+	}
+	for range 2 {
+		c.send("POST queue.send", job).expect(200)
+	}
+	receipt := member(c.call("queue.receive", jobs+`,"reservation":"1h"`), "receipt")
+	expectAfter(10*time.Minute, "backlog")
+	c.call("queue.complete", fmt.Sprintf(`%s,"receipt":%q`, jobs, receipt))
+	expectAfter(59*time.Second, "backlog")
+	expectAfter(time.Second, "no_worker")
+}

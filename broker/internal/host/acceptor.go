@@ -31,6 +31,7 @@ type Acceptor struct {
 	handoffs   map[string]*transport.Handoff // by the name of a listener
 	servers    []*http.Server                // of WebSocket listeners
 	admins     []*http.Server
+	idle       idleConns
 
 	stop          context.CancelFunc
 	accepting     sync.WaitGroup // HTTP servers and the tasks of Run
@@ -47,7 +48,10 @@ func newAcceptor(h *Host, s *Setup, o *Metrics) *Acceptor {
 	a.Running, a.stop = context.WithCancel(context.Background())
 	m := o.Broker
 	m.ConnectionsLimit.Set(float64(h.Connections))
-	a.Slots.Full = m.AcceptPausesTotal.Inc
+	a.Slots.Full = func() {
+		m.AcceptPausesTotal.Inc()
+		a.idle.closeOldest()
+	}
 	a.Slots.Unread, a.adminSlots.Unread = m.UnreadResetsTotal.Inc, m.UnreadResetsTotal.Inc
 	a.limitPreauth(h.Connections, h.Connections, nil)
 	return a
@@ -184,6 +188,9 @@ func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler, idle t
 			return context.WithValue(ctx, acceptedKey{}, nc)
 		},
 		ConnState: func(nc net.Conn, state http.ConnState) {
+			if idle > 0 {
+				a.trackIdle(nc, state)
+			}
 			if state == http.StateClosed {
 				nc.(*transport.Accepted).Unlimit()
 			}
@@ -197,6 +204,18 @@ func (a *Acceptor) serveHTTP(listener net.Listener, handler http.Handler, idle t
 		}
 	})
 	return server
+}
+
+// trackIdle keeps the list of idle connections, and frees a slot if none is left.
+func (a *Acceptor) trackIdle(nc net.Conn, state http.ConnState) {
+	a.idle.remove(nc)
+	if state != http.StateIdle {
+		return
+	}
+	a.idle.add(nc)
+	if a.Slots.Used() >= a.Host.Connections {
+		a.idle.closeOldest()
+	}
 }
 
 func closeServers(servers []*http.Server) {

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"errors"
 	"net/http"
 	"time"
 
@@ -17,7 +18,7 @@ func (in *instance) serveHTTPAPI(d *host.Door) {
 	api := &httpapi.Server{
 		Limits: &in.Config.Limits, Origins: in.Config.Origins, Hosts: in.Config.HTTPAPIHosts,
 		Anonymous: d.Config.Auth == config.AuthAnonymous, Loopback: d.Config.Loopback(),
-		Bodies: in.httpBodies, Metrics: in.metrics.Broker, Ready: in.ready,
+		Bodies: in.httpBodies, Transfers: in.httpTransfers, Metrics: in.metrics.Broker, Ready: in.ready,
 		Open: func(conn transport.Conn, accepted *transport.Accepted) session.Short {
 			return in.openShortSession(conn, accepted, door)
 		},
@@ -35,6 +36,18 @@ func (in *instance) serveHTTPAPI(d *host.Door) {
 		}
 		closeWhenRelayLeaves(accepted)
 	}), httpapi.LongHeadProblem())
+}
+
+var errNoHTTPAPI = errors.New("this is no WebSocket upgrade; the HTTP API needs fitzd --http-api and a path such as /v1/queue.send")
+
+// seeksHTTPAPI reports whether a request that the HTTP API does not serve was probably meant for it.
+func seeksHTTPAPI(r *http.Request) bool { return httpapi.Serves(r) || r.Method == http.MethodPost }
+
+// pointToHTTPAPI rejects such a request as a bad upgrade (W-20), and says what it lacks.
+func (in *instance) pointToHTTPAPI(w http.ResponseWriter, r *http.Request) {
+	_ = http.NewResponseController(w).SetReadDeadline(time.Unix(1, 0)) // its body is not waited for
+	http.Error(w, errNoHTTPAPI.Error(), http.StatusBadRequest)
+	in.acceptor.UpgradeRefused(r, errNoHTTPAPI)
 }
 
 // closingResponse ends its connection unless it upgrades it, as on a listener without the HTTP API.

@@ -86,7 +86,7 @@ type instance struct {
 	rpc     *rpc.Domain
 	inbound *transport.Inbound
 
-	httpBodies *share.Pool // nil unless a listener serves the HTTP API
+	httpBodies, httpTransfers *share.Pool // nil unless a listener serves the HTTP API
 
 	familyManager *families.Manager
 
@@ -174,6 +174,7 @@ func (in *instance) assemble() error {
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
 	in.inbound.Divide(in.Families())
 	if slices.ContainsFunc(in.Doors, func(d *host.Door) bool { return d.Config.HTTPAPI }) {
+		in.httpTransfers = share.NewPool(limits.HTTPBodiesTotalBytesMax/2, in.Families())
 		in.httpBodies = share.NewPool(limits.HTTPBodiesTotalBytesMax, in.Families())
 	}
 	return nil

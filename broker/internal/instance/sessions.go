@@ -47,6 +47,10 @@ func (in *instance) webSocket(door session.Door) http.Handler {
 			probe.ServeHTTP(w, r)
 			return
 		}
+		if seeksHTTPAPI(r) && transport.AllowsOrigin(in.Config.Origins, r) {
+			in.pointToHTTPAPI(w, r)
+			return
+		}
 		if in.currentState() == adminapi.StatusStateStarting {
 			in.holdUntilReady(w, r)
 		}

@@ -134,8 +134,9 @@ func TestShellWorkerLosesNoJobThroughRestarts(t *testing.T) {
 	examples := r.examples(guide, base)
 	worker := examples[slices.IndexFunc(examples, func(script string) bool { return strings.Contains(script, "work()") })]
 	ids, queues := make([]uint64, 100), r.queues()
+	large, err := queues.Send(r.ctx, route, make([]byte, 100_000), nil)
+	r.must(err)
 	for i := range ids {
-		var err error
 		ids[i], err = queues.Send(r.ctx, route, fmt.Append(nil, "job ", i), &fitz.SendOptions{KeepFinished: new(time.Hour)})
 		r.must(err)
 	}
@@ -149,6 +150,9 @@ func TestShellWorkerLosesNoJobThroughRestarts(t *testing.T) {
 	}
 	for i, id := range ids {
 		r.expectResult(queues, route, id, fmt.Sprint("JOB ", i))
+	}
+	if job, err := queues.Get(r.ctx, route, large, nil); err != nil || !strings.Contains(job.LastError, "short text") {
+		t.Errorf("the job that the worker cannot read: %+v, %v", job, err)
 	}
 }
 
