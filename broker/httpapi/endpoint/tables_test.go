@@ -189,6 +189,22 @@ func TestUnsetMembersOfAGeneratedClientAreAbsent(t *testing.T) {
 	}
 }
 
+func TestWritesAreSyncedUnlessBuffered(t *testing.T) {
+	for option, want := range map[string]bool{``: true, `,"buffered":false`: true, `,"buffered":true`: false} {
+		var s script
+		var set wire.KVWriteRequest
+		_, err := s.run(t, "kv.set", `{"route":"kv://a/b/c","key":"k","value":""`+option+"}")
+		if err != errSent || set.DecodeValue(s.last) != nil || set.Sync != want {
+			t.Errorf("kv.set%s: got %+v, %v", option, set, err)
+		}
+		var appended wire.StreamAppendBatchRequest
+		_, err = s.run(t, "stream.append", `{"route":"stream://a/b/c","records":[{"body":""}]`+option+"}")
+		if err != errSent || appended.DecodeValue(s.last) != nil || appended.Sync != want {
+			t.Errorf("stream.append%s: got %+v, %v", option, appended, err)
+		}
+	}
+}
+
 func TestMissingEndpointNamesTheAlternative(t *testing.T) {
 	for name, want := range map[string]string{
 		"lease.acquire": "kv.hold", "rpc.serve": "queue.receive", "kv.begin": "commit.apply", "queue.ack": "queue.complete",
