@@ -101,7 +101,7 @@ func (x *exchange) readJSON() (endpoint.Request, error) {
 				"the body exceeds %d bytes (http_body_bytes_max); send a large payload to %sattachment.upload", limit, prefix)
 		}
 		if x.bodyRead {
-			return endpoint.Request{Body: body, Header: x.request.Header, Limits: x.server.Limits}, nil
+			return endpoint.Request{Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve}, nil
 		}
 		size := min(max(2*have, firstBuffer), most)
 		if err := x.reserve(size - have); err != nil {

@@ -35,6 +35,8 @@ type Request struct {
 	Body   []byte
 	Header http.Header // may be nil
 	Limits *bounds.Limits
+	// Reserve counts memory for http_bodies_total_bytes_max until the request ends. It fails if none is left.
+	Reserve func(bytes int64) error
 }
 
 // Result is a successful reply.

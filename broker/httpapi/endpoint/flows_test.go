@@ -188,3 +188,14 @@ func TestCallReachesAWorkerOfAnSDK(t *testing.T) {
 	c.expect(400, "rpc.call", route+`,"body_file":{"size":5`+pick(file, "id")+"}", "body_file.size")
 	c.expect(404, "rpc.call", route+fmt.Sprintf(`,"attachment":{"size":5,"id":"%032d"}`, 1))
 }
+
+func TestReplyOfACallCountsAsBodyMemory(t *testing.T) {
+	c, route := start(t, "--limit=http_body_bytes_max=2MiB", "--limit=http_bodies_total_bytes_max=2MiB"), `"route":"rpc://a/b/c"`
+	worker := must(fitz.Connect(t.Context(), "tcp://"+c.addresses["tcp"]))
+	defer worker.Close()
+	must(worker.RPC().Serve(t.Context(), "rpc://a/b/c", func(context.Context, *fitz.RPCRequest) ([]byte, error) {
+		return slices.Repeat([]byte("x"), 1_500_000), nil
+	}, nil))
+	c.expect(503, "rpc.call", route+strings.Repeat(" ", 1_000_000), "http_bodies_total_bytes_max", `"outcome":"unknown"`)
+	c.ok("rpc.call", route)
+}

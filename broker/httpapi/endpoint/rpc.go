@@ -86,14 +86,10 @@ func (x *exchange) awaitResponse(ctx context.Context) (*response, error) {
 // join appends the body of a frame. A large one is a pipe, which its worker waits for and which no later request could
 // read (T-48), so it is read here.
 func (x *exchange) join(ctx context.Context, reply *response, frame *wire.RPCResponse) error {
-	reply.Body = append(reply.Body, frame.Body...)
+	part := frame.Body
 	for block, more := uint32(0), len(frame.Files) > 0; ; block++ {
-		if most := x.Limits.HTTPBodyBytesMax; int64(len(reply.Body)) > most {
-			text := fmt.Sprintf("the worker's reply exceeds %d bytes (http_body_bytes_max), so it needs an SDK", most)
-			return &Problem{Status: http.StatusBadGateway, Code: codeOverload, Message: text, OutcomeUnknown: true}
-		}
-		if !more {
-			return nil
+		if err := x.extend(reply, part); err != nil || !more {
+			return err
 		}
 		var read wire.AttachmentReadReply
 		err := x.call(ctx, wire.TypeAttachmentRead, &wire.AttachmentReadRequest{ID: frame.Files[0].ID, Block: block}, &read)
@@ -103,8 +99,22 @@ func (x *exchange) join(ctx context.Context, reply *response, frame *wire.RPCRes
 		if err != nil {
 			return FromCode(wire.CodeRPCBackendError, "reading the worker's reply: "+err.Error())
 		}
-		reply.Body, more = append(reply.Body, read.Data...), len(read.Data) == bounds.AttachmentBlockBytes
+		part, more = read.Data, len(read.Data) == bounds.AttachmentBlockBytes
 	}
+}
+
+// extend appends to a reply within the limits on bodies.
+func (x *exchange) extend(reply *response, part []byte) error {
+	if most := x.Limits.HTTPBodyBytesMax; int64(len(reply.Body)+len(part)) > most {
+		text := fmt.Sprintf("the worker's reply exceeds %d bytes (http_body_bytes_max), so it needs an SDK", most)
+		return &Problem{Status: http.StatusBadGateway, Code: codeOverload, Message: text, OutcomeUnknown: true}
+	}
+	if x.Reserve(int64(len(part))) != nil {
+		const text = "http_bodies_total_bytes_max leaves no room for the worker's reply"
+		return &Problem{Status: http.StatusServiceUnavailable, Code: codeOverload, Message: text, OutcomeUnknown: true}
+	}
+	reply.Body = append(reply.Body, part...)
+	return nil
 }
 
 // failure returns the problem of a last frame that is a coded error of the RPC domain, or nil (P-11).
