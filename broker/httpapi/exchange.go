@@ -31,12 +31,13 @@ type exchange struct {
 // after returns a deadline for a socket, whose time is real.
 func after(ms int64) time.Time { return time.Now().Add(time.Duration(ms) * time.Millisecond) }
 
+// All responses share these header values, which package http only reads.
+var noSniff, noStore = []string{"nosniff"}, []string{"no-store"}
+
 // begin writes the response's head. Only an admitted client keeps its connection.
 func (x *exchange) begin(status int, contentType string) {
 	header := x.response.Header()
-	header.Set("Content-Type", contentType)
-	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Cache-Control", "no-store")
+	header["Content-Type"], header["X-Content-Type-Options"], header["Cache-Control"] = []string{contentType}, noSniff, noStore
 	if x.session == nil || !x.session.usable() || !x.bodyRead {
 		header.Set("Connection", "close")
 	}

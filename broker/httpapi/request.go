@@ -40,6 +40,9 @@ func (x *exchange) checkHead(to route) error {
 
 // parseQuery accepts each of the known parameters once.
 func (x *exchange) parseQuery(known []string) error {
+	if x.request.URL.RawQuery == "" {
+		return nil
+	}
 	query, err := url.ParseQuery(x.request.URL.RawQuery)
 	if err != nil {
 		return endpoint.Invalid("", "the query is malformed: %v", err)

@@ -72,11 +72,16 @@ func (s *shortSession) close() {
 // usable reports whether the next request on this connection can expect to be served.
 func (s *shortSession) usable() bool { return s.admitted && !s.sentAway && s.short.Reason() == "" }
 
-// connect authenticates the session. It negotiates all capabilities but the refresh of its JWT.
-func (s *shortSession) connect(token string) error {
+// clientHello negotiates all capabilities but the refresh of a JWT.
+var clientHello = sync.OnceValues(func() ([]byte, error) {
 	hello := wire.ClientHello{SDKName: transport.HTTP, SpecFingerprint: wire.SpecFingerprint}
 	hello.SetCapabilities(wire.AnnouncedCapabilities &^ wire.CapTokenRefresh)
-	value, err := hello.AppendValue(make([]byte, 0, 64))
+	return hello.AppendValue(nil)
+})
+
+// connect authenticates the session.
+func (s *shortSession) connect(token string) error {
+	value, err := clientHello()
 	if err != nil {
 		return err
 	}
@@ -116,7 +121,8 @@ func (s *shortSession) send(label uint64, typ wire.MessageType, value []byte) er
 	}
 	var message []byte
 	if label != 0 {
-		message = appendRecord(nil, wire.TypeCorrelate, codec.AppendU64(nil, label))
+		const room = 128 // for both headers and the correlation ID, so that appendRecord need not grow it
+		message = appendRecord(make([]byte, 0, len(value)+room), wire.TypeCorrelate, codec.AppendU64(nil, label))
 	}
 	if !s.short.Execute(appendRecord(message, typ, value)) {
 		return s.whyEnded()
