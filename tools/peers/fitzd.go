@@ -94,9 +94,20 @@ func (b *bench) startFitzd(dir string, command ...string) (*server, error) {
 		}
 		var bound map[string]string
 		err = errors.Join(err, json.Unmarshal(text, &bound))
-		s.addresses = addresses{bound[settings.ListenerTCP.Name], bound[settings.ListenerAdmin.Name]}
+		s.addresses = fitzAddresses(bound, command)
 		return true, err
 	})
+}
+
+const httpAPIFlag = "--http-api"
+
+// fitzAddresses picks the listeners that the clients of a broker with these arguments use.
+func fitzAddresses(bound map[string]string, args []string) addresses {
+	clients := settings.ListenerTCP
+	if slices.Contains(args, httpAPIFlag) {
+		clients = settings.ListenerHTTP
+	}
+	return addresses{bound[clients.Name], bound[settings.ListenerAdmin.Name]}
 }
 
 // dataOf returns the data directory inside a server's directory.

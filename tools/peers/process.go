@@ -110,6 +110,8 @@ func (b *bench) startIn(kind, dir string) (*server, error) {
 		return b.startFitzd(dir, append([]string{"env", "GOMAXPROCS=1", b.fitzd}, singleArgs...)...)
 	case kind == fitzServer && b.broker != "":
 		return b.startFitzd(dir, append([]string{b.broker}, singleArgs...)...)
+	case kind == fitzHTTPServer && b.broker != "":
+		return b.startFitzd(dir, append([]string{b.broker, httpAPIFlag}, singleArgs...)...)
 	case kind == secured+fitzServer && b.broker != "":
 		return b.startFitzd(dir, slices.Concat([]string{b.broker}, singleArgs, secureFitzArgs(dir))...)
 	case kind == replicated+fitzServer && b.broker != "":

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,7 +23,6 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/headroom"
 	"github.com/fitzwire/fitz/internal/processors"
 )
@@ -114,7 +112,7 @@ func listen(kind, dir string) (addresses, error) {
 	case etcdServer, etcdHTTPServer:
 		return listenEtcd(flushes, kind == etcdHTTPServer, dir)
 	case fitzHTTPServer:
-		return listenFitz(dir, "--http-api")
+		return listenFitz(dir, httpAPIFlag)
 	}
 	return addresses{}, fmt.Errorf("no server is %q", kind)
 }
@@ -152,11 +150,7 @@ func listenFitz(dir string, args ...string) (addresses, error) {
 	if err != nil {
 		return addresses{}, err
 	}
-	clients := settings.ListenerTCP
-	if slices.Contains(args, "--http-api") {
-		clients = settings.ListenerHTTP
-	}
-	return addresses{b.Addresses()[clients.Name], b.Addresses()[settings.ListenerAdmin.Name]}, nil
+	return fitzAddresses(b.Addresses(), args), nil
 }
 
 func openDisk(dir string, limits *bounds.Limits) (store.Engine, error) {

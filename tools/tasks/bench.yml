@@ -32,7 +32,7 @@ tasks:
   gen:profile:
     desc: Record the CPU profile that guides the compiler in a release's fitzd (about 2 minutes)
     vars:
-      ROWS: pair,pair-64,renew-16,watch,notice-50,call-50,kv-put-64,kv-one-keyspace,kv-read,queue-sync,queue-send-64,stream-64,stream-read,commit-64
+      ROWS: pair,pair-64,renew-16,watch,notice-50,call-50,kv-put-64,kv-one-keyspace,kv-read,queue-sync,queue-send-64,stream-64,stream-read,commit-64,http-kv-64
     cmds:
       - task: bench:peers
         vars: {CLI_ARGS: "--train broker/cmd/fitzd/release.pgo --round 1s --largest 100000 --rows {{.ROWS}}"}
