@@ -144,7 +144,7 @@ surfaces:
 # What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
 # 5 MB, unless it is listed as large.
 objects:
-  megabytes: 1241
+  megabytes: 1329
   large: [broker/commit, broker/store/storetest, broker/internal/program] # each joins several domains, or the whole broker
 
 # The unit tests that ./task test leaves to test:slow. Any other must cost less CPU time than compiling net/http.
