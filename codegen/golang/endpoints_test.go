@@ -68,7 +68,9 @@ func TestEndpointThatCannotBeServedIsRejected(t *testing.T) {
 		"leaves nothing in its session": func(d *model.Domain) { d.Operation("subscribe").Sessionless = true },
 		"not declared sessionless":      func(d *model.Domain) { d.Operation("enqueue").Sessionless = false },
 		"there is no field dealy":       func(d *model.Domain) { d.HTTP.Endpoints[0].Request.Hide = []string{"dealy"} },
-		"members are named body_json":   func(d *model.Domain) { d.HTTP.Rename = []model.KeyValue{{Key: "group", Value: "body_json"}} },
+		"members are named body_json": func(d *model.Domain) {
+			d.HTTP.Endpoints[0].Request.Rename = []model.KeyValue{{Key: "group", Value: "body_json"}}
+		},
 	} {
 		if _, err := endpointFiles(withQueue(t, change)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)

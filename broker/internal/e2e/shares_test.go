@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,7 @@ var fillers = map[string]filler{
 	"storage_memory_bytes_max":       {limits: "storage_memory_bytes_max=4MiB", fill: fillStorage},
 	"attachment_pipe_bytes_max":      {limits: fmt.Sprint("attachment_pipe_bytes_max=", 16*bounds.AttachmentWindowMax*bounds.AttachmentBlockBytes), fill: fillPipes},
 	"attachment_loan_bytes_max":      {limits: "attachment_loan_bytes_max=1MiB", fill: fillLoans},
+	"http_bodies_total_bytes_max":    {limits: "http_bodies_total_bytes_max=2MiB", fill: fillHTTPBodies},
 	"storage_reserve_bytes":          {limits: "storage_memtable_bytes=1MiB", disk: 8 << 20, fill: fillStorage},
 }
 
@@ -52,7 +54,7 @@ func TestFamilyWorksWhileAnotherFillsALimit(t *testing.T) {
 			if f.disk > 0 {
 				dir = t.TempDir()
 			}
-			w := startTenancy(t, dir, f.disk, "--limit", f.limits)
+			w := startTenancy(t, dir, f.disk, "--http-api", "--limit", f.limits)
 			f.fill(t, w)
 			w.session(modest).work()
 		})
@@ -167,6 +169,38 @@ func fillReceiveBuffers(t *testing.T, w *tenancy) {
 		if i > 0 { // the first batch fits
 			eventually(t, "the broker reads every message", func() bool { return sum(t, w.Broker, "fitz_read_pauses_total") > pauses })
 		}
+	}
+}
+
+// fillHTTPBodies has requests wait with their bodies until one is rejected. The other family's body still fits.
+func fillHTTPBodies(t *testing.T, w *tenancy) {
+	receive := func(family, wait string) <-chan int {
+		body := fmt.Sprintf(`{"route": "queue://r/a/empty", "wait": %q}`, wait) + strings.Repeat(" ", large)
+		url := "http://" + w.Addresses()["http"] + "/v1/queue.receive"
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Close = true
+		request.Header.Set("Content-Type", "application/json")
+		request.Header.Set("Authorization", "Bearer "+string(mint(t, family, "queue://**")))
+		status := make(chan int, 1)
+		go func() {
+			defer close(status)
+			if response, err := http.DefaultClient.Do(request); err == nil {
+				_ = response.Body.Close()
+				status <- response.StatusCode
+			}
+		}()
+		return status
+	}
+	var last <-chan int
+	for sent := 1; len(last) == 0; sent++ {
+		last = receive(greedy, "20s")
+		eventually(t, "the request waits or fails", func() bool { return len(last) > 0 || int(sum(t, w.Broker, "fitz_queue_parked")) == sent })
+	}
+	if full, other := <-last, <-receive(modest, "0s"); full != http.StatusServiceUnavailable || other != http.StatusOK {
+		t.Errorf("the greedy family got %d, and the other one %d", full, other)
 	}
 }
 
