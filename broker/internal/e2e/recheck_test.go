@@ -102,10 +102,11 @@ func TestWithdrawnAccessEndsSessions(t *testing.T) {
 			c := s.signIn(trusting(func(c *tls.Config) { c.Certificates = []tls.Certificate{certificate} }), nil, wire.CapTokenRefresh)
 			table.stamp = s.stamp
 			table.write(tableFile, []byte(strings.ReplaceAll(test.table, "KEY", key)))
-			s.pass(withdrawalLimit)
 			if test.ends {
+				s.pass(10 * time.Second) // and no longer, because a close that is unread for close_unread_ms becomes a reset
 				c.ExpectClose(wire.CloseAccessWithdrawn)
 			} else {
+				s.pass(withdrawalLimit)
 				c.Sync(2)
 			}
 		})
