@@ -36,7 +36,7 @@ var domains = map[string][]workload{
 	"kv": {
 		{"kv-put-1", "put, 1 client"},
 		{"kv-put-64 kv-set-64", "put"},
-		{"sustained-put", "put, 20 s without a pause"},
+		{"sustained-put", "put for 20 s"},
 		{"http-kv-64", "put over HTTP"},
 		{"tls-kv", "put, TLS and JWT"},
 		{"slow-kv", "put, fsync of 1 ms"},
@@ -73,7 +73,7 @@ var domains = map[string][]workload{
 	},
 	"stream": {
 		{"stream-64 stream-xadd-64", "append to separate streams"},
-		{"sustained-append", "append to separate streams, 20 s without a pause"},
+		{"sustained-append", "append to separate streams for 20 s"},
 		{"stream-one-log", "append to one stream, Go SDK"},
 		{"stream-xadd-100 stream-batch", "append in batches of 100, 1 client"},
 		{"stream-read", "read in order, 1 client"},
