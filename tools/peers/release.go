@@ -14,8 +14,8 @@ import (
 
 // The last release, with whose broker the rows are compared.
 const (
-	releaseVersion = "0.3.0"
-	releaseCommit  = "54902dea"
+	releaseVersion = "0.4.0"
+	releaseCommit  = "6d033310"
 )
 
 const (
