@@ -1535,8 +1535,8 @@ function callHook(hook) {
 }
 
 // ../../generated/typescript/src/gen/defaults.ts
-var specVersion = "0.4.0";
-var specFingerprint = 0xc7a1bd1156681d40n;
+var specVersion = "0.5.0";
+var specFingerprint = 0xc131606a9ce5ee47n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

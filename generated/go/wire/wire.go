@@ -11,8 +11,8 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // Version and fingerprint of the specification that this package was made from. A difference of the fingerprint is only
 // reported, never a reason to refuse.
 const (
-	SpecVersion            = "0.4.0"
-	SpecFingerprint uint64 = 0xc7a1bd1156681d40
+	SpecVersion            = "0.5.0"
+	SpecFingerprint uint64 = 0xc131606a9ce5ee47
 	HelloVersion           = 1
 )
 

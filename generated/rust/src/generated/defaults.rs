@@ -6,8 +6,8 @@ use crate::base::operation::{Backoff};
 use std::time::Duration;
 
 /// Version of the specification.
-pub const SPEC_VERSION: &str = "0.4.0";
-pub const SPEC_FINGERPRINT: u64 = 0xc7a1bd1156681d40;
+pub const SPEC_VERSION: &str = "0.5.0";
+pub const SPEC_FINGERPRINT: u64 = 0xc131606a9ce5ee47;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

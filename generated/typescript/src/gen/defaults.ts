@@ -2,8 +2,8 @@
 
 import type { Backoff } from '../base/operation.js';
 
-export const specVersion = '0.4.0';
-export const specFingerprint = 0xc7a1bd1156681d40n;
+export const specVersion = '0.5.0';
+export const specFingerprint = 0xc131606a9ce5ee47n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

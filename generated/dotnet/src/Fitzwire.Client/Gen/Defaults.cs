@@ -5,8 +5,8 @@ namespace Fitzwire.Wire;
 
 internal static class Defaults
 {
-    public const string SpecVersion = "0.4.0";
-    public const ulong SpecFingerprint = 0xc7a1bd1156681d40;
+    public const string SpecVersion = "0.5.0";
+    public const ulong SpecFingerprint = 0xc131606a9ce5ee47;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -7,8 +7,8 @@ from typing import Final
 
 from .._base.operation import Backoff
 
-SPEC_VERSION: Final = "0.4.0"
-SPEC_FINGERPRINT: Final = 0xC7A1BD1156681D40
+SPEC_VERSION: Final = "0.5.0"
+SPEC_FINGERPRINT: Final = 0xC131606A9CE5EE47
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
