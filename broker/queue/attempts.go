@@ -136,13 +136,14 @@ func (a *attempts) expire(j *backlog.Job) {
 }
 
 // abandon handles a reservation whose session has ended. A kept or exclusive one lasts until its token
-// ends it, or it expires.
-func (a *attempts) abandon(j *backlog.Job) {
+// ends it, or it expires. An orderly close proves that the program has finished with a job that it took
+// without a handler, but a worker's handler may have outlasted that close.
+func (a *attempts) abandon(j *backlog.Job, orderly bool) {
 	f, blame := a.family, backlog.Blameless
 	if !f.drains() {
 		blame = f.jobs.AssignBlame(j)
 	}
-	if j.Kept() || j.MayRunUnstored() {
+	if finished := orderly && !j.Settles(); j.Kept() || j.MayRunUnstored() && !finished {
 		f.jobs.Orphan(j, blame)
 	} else {
 		a.lose(j, outcome.SessionEnded, blame)

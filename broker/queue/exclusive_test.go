@@ -207,3 +207,41 @@ func TestNextLifetimeWaitsOnlyForAnExclusiveJobThatIsNotKept(t *testing.T) {
 		})
 	}
 }
+
+//
+func TestOrderlyCloseFreesReceivedJobs(t *testing.T) {
+	sends := map[string]func(session){
+		"group":      func(s session) { s.send(grouped("a1")...) },
+		"unique key": func(s session) { s.send(unique("a1", "k")) },
+		"concurrency": func(s session) {
+			s.configure(settings{Concurrency: 1, HasConcurrency: true})
+			s.send(plain("a1")...)
+		},
+	}
+	for name, send := range sends {
+		for how, c := range map[string]struct {
+			closing, settles bool
+			after            string
+		}{
+			"orderly":      {closing: true, after: "a1#2"},
+			"lost":         {},
+			"worker's job": {closing: true, settles: true},
+		} {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				w := inMemory(t, nil)
+				s, other := w.starting(), w.session()
+				send(s)
+				request := taking(1, 0)
+				request.Settles = c.settles
+				w.delivered(s.request(wire.TypeQueueTake, request), "a1")
+				if c.closing {
+					equal(t, s.request(wire.TypeQueueClosing, &wire.QueueClosingRequest{}).Result(nil), 0)
+				}
+				other.take(9, "")
+				s.end()
+				other.take(9, c.after)
+				equal(t, w.Queue().Verify(), nil)
+			})
+		}
+	}
+}

@@ -52,6 +52,15 @@ func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
 	return cancelled
 }
 
+// Closing notes that the session's client closes in good order, so that its end frees the jobs that it has received
+// . They are not freed here, because a request of this session that is still parked would get them again.
+func (d *Domain) Closing(s peer.Session, call peer.Call, _ wire.QueueClosingRequestView) {
+	d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) {
+		f.workers.Worker(s).Closing = true
+		f.Hold(s, call).Reply(domain.Encode(&wire.QueueClosingReply{}))
+	})
+}
+
 // termsOf returns the terms of a session's reservations. Clients before release 0.3.0 lack job_control.
 func termsOf(s peer.Session, settles bool) outcome.Terms {
 	switch {

@@ -173,6 +173,7 @@ names.capabilities = {
   [36] = "no_echo",
   [37] = "job_steering",
   [38] = "flows",
+  [39] = "orderly_close",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1979,6 +1980,10 @@ layouts["queue.step_jobs.reply"] = {
   {name = "jobs", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job"},
     doc = "The jobs."},
 }
+layouts["queue.closing.request"] = {
+}
+layouts["queue.closing.reply"] = {
+}
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
@@ -3239,6 +3244,8 @@ messages.to_broker[237] = {name = "queue.steps", form = "request", layouts = {"q
 messages.to_client[237] = {name = "queue.steps", form = "reply", status = true, layouts = {"queue.steps.reply"}}
 messages.to_broker[238] = {name = "queue.step_jobs", form = "request", layouts = {"queue.step_jobs.request"}}
 messages.to_client[238] = {name = "queue.step_jobs", form = "reply", status = true, layouts = {"queue.step_jobs.reply"}}
+messages.to_broker[239] = {name = "queue.closing", form = "request", layouts = {"queue.closing.request"}}
+messages.to_client[239] = {name = "queue.closing", form = "reply", status = true, layouts = {"queue.closing.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

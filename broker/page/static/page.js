@@ -1094,7 +1094,9 @@ var Capability = {
    */
   jobSteering: 137438953472n,
   /** Steps of a job, with which it keeps checkpoints and waits for other jobs, for a time or for a signal. */
-  flows: 274877906944n
+  flows: 274877906944n,
+  /** CLOSING, with which a client frees the jobs that it has received when its session ends. */
+  orderlyClose: 549755813888n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1536,7 +1538,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xc131606a9ce5ee47n;
+var specFingerprint = 0xd30137912ab29e1bn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1924,6 +1926,7 @@ classify("request", [
   236,
   237,
   238,
+  239,
   300,
   301,
   400,

@@ -332,6 +332,10 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueStepJobs(s, call, value)
 		}
+	case wire.TypeQueueClosing:
+		if t.Queue != nil {
+			return t.queueClosing(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)

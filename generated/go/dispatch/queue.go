@@ -84,6 +84,9 @@ type QueueHandler interface {
 	Steps(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueStepsRequestView)
 	// StepJobs: read one page of the jobs of a step.
 	StepJobs(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueStepJobsRequestView)
+	// Closing: announce that the client closes in good order, so that the jobs that it has received are freed when its
+	// session ends.
+	Closing(s peer.Session, call peer.Call, req wire.QueueClosingRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -1109,5 +1112,23 @@ func (t *Table) queueStepJobs(s peer.Session, call peer.Call, value []byte) Outc
 		return Done
 	}
 	t.Queue.StepJobs(s, call, target, req)
+	return Done
+}
+
+// queueClosing serves message 239.
+func (t *Table) queueClosing(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueClosingRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Closing(s, call, req)
 	return Done
 }

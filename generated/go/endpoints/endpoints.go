@@ -1170,6 +1170,7 @@ var Alternatives = []httpshape.Alternative{
 	{Name: "queue.settle", Advice: "Use queue.complete or queue.retry or queue.reject or queue.snooze or queue.release."},
 	{Name: "queue.remove", Advice: "Use queue.cancel."},
 	{Name: "queue.unpause", Advice: "Use queue.resume."},
+	{Name: "queue.closing", Advice: "Use an SDK."},
 	{Name: "stream.begin", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.begin_wait", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.commit", Advice: "An append session needs a connection. Use stream.append."},

@@ -53,6 +53,7 @@ const (
 	DefaultQueueStuckLogInterval     = 60 * time.Second
 	DefaultQueueLogInterval          = 10 * time.Second
 	DefaultQueueFetchPause           = 5 * time.Second         // T-46
+	DefaultQueueStepPause            = 5 * time.Second
 	DefaultQueueUndecodableAttempts  = 24                      // attempts, Q-90
 	DefaultQueueKeyedResend          = 10 * time.Second
 	DefaultResultKeep                = 86400 * time.Second

@@ -332,6 +332,12 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.QueueStepJobsRequest{},
 		},
 		{
+			Operation: &QueueClosingOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.full.",
+			Reply:     new(wire.QueueClosingReply),
+			Request:   &wire.QueueClosingRequest{},
+		},
+		{
 			Operation: &StreamBeginOperation,
 			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt.",
 			Reply:     new(wire.StreamBeginReply),

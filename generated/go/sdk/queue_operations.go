@@ -828,6 +828,27 @@ func QueueStepJobs(ctx context.Context, c Caller, request *wire.QueueStepJobsReq
 	return reply, err
 }
 
+// QueueClosingOperation is what is known of QueueClosing.
+var QueueClosingOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "queue",
+	Name:   "queue.closing",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOrderlyClose
+		return needs
+	},
+	Type: wire.TypeQueueClosing,
+}
+
+// QueueClosing: announce that the client closes in good order, so that the jobs that it has received are freed when its
+// session ends. The broker may reject it with queue.bad_request, queue.full.
+func QueueClosing(ctx context.Context, c Caller, request *wire.QueueClosingRequest) (reply wire.QueueClosingReply, err error) {
+	err = c.Exchange(ctx, &QueueClosingOperation, "", request, &reply)
+	return reply, err
+}
+
 // QueueFeed makes and ends the registrations of the domain.
 var QueueFeed = Feed{
 	Begin: func(selector string) Message {

@@ -424,6 +424,8 @@ const (
 	EventQueueStalled            = "fitz.queue.stalled"             // A blocked event loop or process missed a renewal, and the consumer raises its reservation.
 	EventQueueStuck              = "fitz.queue.stuck"               // Overdue handlers hold every slot of a consumer; the count is how many.
 	EventQueueConsumerFailed     = "fitz.queue.consumer_failed"     // A consumer stopped with an error.
+	EventQueueStepRepeated       = "fitz.queue.step_repeated"       // A handler used the name of a step twice, and got the first result again.
+	EventQueueStepAfterFailure   = "fitz.queue.step_after_failure"  // A handler began a step after another had failed, although a retry runs the failed step again.
 	EventOutboxResent            = "fitz.outbox.resent"             // An outbox resends messages that may already be stored; the count is how many.
 	EventOutboxAbandoned         = "fitz.outbox.abandoned"          // An outbox abandoned messages that may not be stored; the count is how many.
 	EventUnknownOption           = "fitz.unknown_option"            // A JavaScript program passed an option that does not exist.

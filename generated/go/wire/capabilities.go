@@ -73,10 +73,12 @@ const (
 	CapJobSteering Capabilities = 1 << 37
 	// CapFlows: steps of a job, with which it keeps checkpoints and waits for other jobs, for a time or for a signal.
 	CapFlows Capabilities = 1 << 38
+	// CapOrderlyClose: CLOSING, with which a client frees the jobs that it has received when its session ends.
+	CapOrderlyClose Capabilities = 1 << 39
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -148,6 +150,8 @@ func capabilityName(bit Capabilities) string {
 		return "job_steering"
 	case CapFlows:
 		return "flows"
+	case CapOrderlyClose:
+		return "orderly_close"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -470,6 +474,7 @@ var Actions = []Action{
 	{TypeQueueStepJobs, []string{"queue.step_jobs", "queue.results"}, []Need{
 		{"queue", AccessConsume, "the route", false, false, "", ""},
 		{"queue", AccessAwait, "the queue of a listed job", false, true, "", ""}}},
+	{TypeQueueClosing, []string{"queue.closing"}, []Need{}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},

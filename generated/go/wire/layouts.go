@@ -210,6 +210,8 @@ var Messages = []MessageLayout{
 	{Type: TypeQueueSteps, Part: Success, ToClient: true, Name: "QueueStepsReply", Layout: &layoutQueueStepsReply, MinSize: QueueStepsReplyMinSize, MaxSize: QueueStepsReplyMaxSize, New: newValue[QueueStepsReply], NewView: newView[QueueStepsReplyView]},
 	{Type: TypeQueueStepJobs, Part: Ask, ToBroker: true, Name: "QueueStepJobsRequest", Layout: &layoutQueueStepJobsRequest, MinSize: QueueStepJobsRequestMinSize, MaxSize: QueueStepJobsRequestMaxSize, New: newValue[QueueStepJobsRequest], NewView: newView[QueueStepJobsRequestView]},
 	{Type: TypeQueueStepJobs, Part: Success, ToClient: true, Name: "QueueStepJobsReply", Layout: &layoutQueueStepJobsReply, MinSize: QueueStepJobsReplyMinSize, MaxSize: QueueStepJobsReplyMaxSize, New: newValue[QueueStepJobsReply], NewView: newView[QueueStepJobsReplyView]},
+	{Type: TypeQueueClosing, Part: Ask, ToBroker: true, Name: "QueueClosingRequest", Layout: &layoutQueueClosingRequest, MinSize: QueueClosingRequestMinSize, MaxSize: QueueClosingRequestMaxSize, New: newValue[QueueClosingRequest], NewView: newView[QueueClosingRequestView]},
+	{Type: TypeQueueClosing, Part: Success, ToClient: true, Name: "QueueClosingReply", Layout: &layoutQueueClosingReply, MinSize: QueueClosingReplyMinSize, MaxSize: QueueClosingReplyMaxSize, New: newValue[QueueClosingReply], NewView: newView[QueueClosingReplyView]},
 	{Type: TypeQueueNotify, Part: Alone, ToClient: true, Name: "QueueNotify", Layout: &layoutQueueNotify, MinSize: QueueNotifyMinSize, MaxSize: QueueNotifyMaxSize, New: newValue[QueueNotify], NewView: newView[QueueNotifyView]},
 	{Type: TypeQueueRecall, Part: Alone, ToClient: true, Name: "QueueRecall", Layout: &layoutQueueRecall, MinSize: QueueRecallMinSize, MaxSize: QueueRecallMaxSize, New: newValue[QueueRecall], NewView: newView[QueueRecallView]},
 	{Type: TypeStreamBegin, Part: Ask, ToBroker: true, Name: "StreamBeginRequest", Layout: &layoutStreamBeginRequest, MinSize: StreamBeginRequestMinSize, MaxSize: StreamBeginRequestMaxSize, New: newValue[StreamBeginRequest], NewView: newView[StreamBeginRequestView]},
@@ -443,6 +445,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapNoEcho), Name: "no_echo"},
 	{Number: uint64(CapJobSteering), Name: "job_steering"},
 	{Number: uint64(CapFlows), Name: "flows"},
+	{Number: uint64(CapOrderlyClose), Name: "orderly_close"},
 }
 
 // codeNames are the error codes.

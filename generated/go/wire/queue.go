@@ -9802,6 +9802,109 @@ func (v *QueueStepJobsReplyView) read(r *codec.Reader) {
 	v.Jobs.read(r, &fieldQueueStepJobsReply_Jobs, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
+// QueueClosingRequest asks for queue.closing (message 239). Announce that the client closes in good order, so that the
+// jobs that it has received are freed when its session ends.
+//
+// Rules: Q-58.
+type QueueClosingRequest struct{}
+
+// Sizes of a QueueClosingRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueClosingRequestMinSize = 0
+	QueueClosingRequestMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueClosingRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueClosingRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueClosingRequest) DecodeValue(value []byte) error {
+	var v QueueClosingRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueClosingRequest) write(w *codec.Writer) {}
+
+// QueueClosingRequestView is a QueueClosingRequest whose text, bytes and lists alias the value that it was read from.
+type QueueClosingRequestView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueClosingRequestView) DecodeValue(value []byte) error {
+	*v = QueueClosingRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueClosingRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueClosingRequestView) Owned() QueueClosingRequest {
+	return QueueClosingRequest{}
+}
+
+func (*QueueClosingRequestView) read(_ *codec.Reader) {}
+
+// QueueClosingReply is the success of queue.closing (message 239).
+//
+// Rules: Q-58.
+type QueueClosingReply struct{}
+
+// Sizes of a QueueClosingReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueClosingReplyMinSize = 1
+	QueueClosingReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueClosingReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueClosingReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueClosingReply) DecodeValue(value []byte) error {
+	var v QueueClosingReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueClosingReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueClosingReplyView is a QueueClosingReply whose text, bytes and lists alias the value that it was read from.
+type QueueClosingReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueClosingReplyView) DecodeValue(value []byte) error {
+	*v = QueueClosingReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueClosingReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueClosingReplyView) Owned() QueueClosingReply {
+	return QueueClosingReply{}
+}
+
+func (*QueueClosingReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueClosingReply, uint64(r.U8(&statusQueueClosingReply)), statusSuccess)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.

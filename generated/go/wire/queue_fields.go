@@ -1020,6 +1020,21 @@ var (
 	fieldQueueStepJobsReply_Jobs = codec.Field{Name: "queue.step_jobs.reply.jobs", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepJobsReply}
 )
 
+const rulesQueueClosingRequest = "Q-58"
+
+// Fields of QueueClosingRequest as errors name them.
+var (
+	valueQueueClosingRequest = codec.Field{Name: "queue.closing", Clause: rulesQueueClosingRequest}
+)
+
+const rulesQueueClosingReply = "Q-58"
+
+// Fields of QueueClosingReply as errors name them.
+var (
+	valueQueueClosingReply  = codec.Field{Name: "queue.closing.reply", Clause: rulesQueueClosingReply}
+	statusQueueClosingReply = codec.Field{Name: "queue.closing.reply.status", Clause: rulesQueueClosingReply}
+)
+
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.

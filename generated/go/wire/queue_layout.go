@@ -3765,6 +3765,28 @@ var layoutQueueStepJobsReply = codec.Layout{
 	},
 }
 
+var layoutQueueClosingRequest = codec.Layout{
+	Name:  "queue.closing",
+	Doc:   "Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueClosingRequest,
+}
+
+var layoutQueueClosingReply = codec.Layout{
+	Name:  "queue.closing.reply",
+	Doc:   "Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.",
+	Value: &valueQueueClosingReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueClosingReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
 var layoutQueueNotify = codec.Layout{
 	Name:  "queue.notify",
 	Doc:   "A message has become ready.",

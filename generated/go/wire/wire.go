@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xc131606a9ce5ee47
+	SpecFingerprint uint64 = 0xd30137912ab29e1b
 	HelloVersion           = 1
 )
 

@@ -840,6 +840,14 @@ func FuzzQueueStepJobsReply(f *testing.F) {
 	fuzzValue(f, &layoutQueueStepJobsReply, newValue[QueueStepJobsReply], newView[QueueStepJobsReplyView], "0001000000050000000100000005726f757465000000000000000500000000030102030000000a6c6173742d6572726f72")
 }
 
+func FuzzQueueClosingRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueClosingRequest, newValue[QueueClosingRequest], newView[QueueClosingRequestView], "")
+}
+
+func FuzzQueueClosingReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueClosingReply, newValue[QueueClosingReply], newView[QueueClosingReplyView], "00")
+}
+
 func FuzzQueueNotify(f *testing.F) {
 	fuzzValue(f, &layoutQueueNotify, newValue[QueueNotify], newView[QueueNotifyView], "00000000000000050000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000000000005")
 }

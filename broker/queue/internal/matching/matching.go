@@ -36,8 +36,8 @@ type Env struct {
 	Deliver func(r *Request, only *backlog.Queue, waited time.Duration) bool
 	// ReplyError answers a request with an error.
 	ReplyError func(s peer.Session, call peer.Call, code wire.Code, text string)
-	// Abandon takes a job from a worker whose session has ended.
-	Abandon func(*backlog.Job)
+	// Abandon takes a job from a worker whose session has ended, in good order or not.
+	Abandon func(j *backlog.Job, orderly bool)
 	// Announce ends a step in which Abandon may have made jobs ready.
 	Announce func()
 	// Stranded reports a lane that no connected worker can take from.

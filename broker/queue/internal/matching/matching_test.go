@@ -56,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 	x.Matcher = New(Env{
 		Limits: limits, Clock: x.clock, Wheel: wheel, Jobs: jobs, Announce: func() {},
 		ReplyError: func(s peer.Session, _ peer.Call, _ wire.Code, text string) { x.note("%d: %s", s.Number(), text) },
-		Abandon:    func(j *backlog.Job) { jobs.Return(j, backlog.Ready, j.Details, 0) },
+		Abandon:    func(j *backlog.Job, _ bool) { jobs.Return(j, backlog.Ready, j.Details, 0) },
 		Stranded:   func(q *backlog.Queue, _ domain.Payload) { x.note("%s is stranded", q.Route.Path()) },
 		Deliver: func(r *Request, _ *backlog.Queue, _ time.Duration) bool {
 			q := jobs.NextReady(r.Selector(), r.Takes)

@@ -16,6 +16,7 @@ type Worker struct {
 	timer.Deadline // at which it is asked for room again
 	Session        peer.Session
 	Held           backlog.Holder
+	Closing        bool // its client has announced an orderly close
 
 	matcher     *Matcher
 	storing     map[*backlog.Queue]*backlog.Job // its last send that is not done
@@ -170,7 +171,7 @@ func (w *Worker) End() {
 	}
 	for range min(held.Len(), bounds.StorageSliceMax) {
 		_, j, _ := held.Min()
-		m.env.Abandon(j)
+		m.env.Abandon(j, w.Closing)
 	}
 	m.env.Wheel.Remove(w)
 	if held.Len() > 0 {

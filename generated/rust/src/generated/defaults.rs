@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0xc131606a9ce5ee47;
+pub const SPEC_FINGERPRINT: u64 = 0xd30137912ab29e1b;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -64,6 +64,7 @@ pub const QUEUE_RAISED_RESERVATION_MAX: Duration = Duration::from_millis(3600000
 pub const QUEUE_STUCK_LOG_INTERVAL: Duration = Duration::from_millis(60000);
 pub const QUEUE_LOG_INTERVAL: Duration = Duration::from_millis(10000);
 pub const QUEUE_FETCH_PAUSE: Duration = Duration::from_millis(5000); // T-46
+pub const QUEUE_STEP_PAUSE: Duration = Duration::from_millis(5000);
 pub const QUEUE_UNDECODABLE_ATTEMPTS: u32 = 24;
 pub const QUEUE_KEYED_RESEND: Duration = Duration::from_millis(10000);
 pub const RESULT_KEEP: Duration = Duration::from_millis(86400000);

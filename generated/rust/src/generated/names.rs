@@ -305,6 +305,10 @@ pub mod event {
     pub const QUEUE_STUCK: &str = "fitz.queue.stuck";
     /// A consumer stopped with an error.
     pub const QUEUE_CONSUMER_FAILED: &str = "fitz.queue.consumer_failed";
+    /// A handler used the name of a step twice, and got the first result again.
+    pub const QUEUE_STEP_REPEATED: &str = "fitz.queue.step_repeated";
+    /// A handler began a step after another had failed, although a retry runs the failed step again.
+    pub const QUEUE_STEP_AFTER_FAILURE: &str = "fitz.queue.step_after_failure";
     /// An outbox resends messages that may already be stored; the count is how many.
     pub const OUTBOX_RESENT: &str = "fitz.outbox.resent";
     /// An outbox abandoned messages that may not be stored; the count is how many.

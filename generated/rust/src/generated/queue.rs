@@ -4081,6 +4081,42 @@ impl Record for QueueStepJobsReply {
     }
 }
 
+/// Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+/// ends.
+/// Rules: Q-58.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueClosingRequest {
+    pub _extensible: (),
+}
+
+impl Record for QueueClosingRequest {
+    fn write(&self, _: &mut Writer) {
+    }
+
+    fn read(_: &mut Reader<'_>) -> Result<Self, CodecError> {
+        Ok(Self { _extensible: () })
+    }
+}
+
+/// Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+/// ends.
+/// Rules: Q-58.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueClosingReply {
+    pub _extensible: (),
+}
+
+impl Record for QueueClosingReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self { _extensible: () })
+    }
+}
+
 /// A message has become ready.
 /// Rules: Q-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -5315,6 +5351,29 @@ impl Request for QueueStepJobsRequest {
 
 impl Operation for QueueStepJobsRequest {
     type Reply = QueueStepJobsReply;
+}
+
+impl Request for QueueClosingRequest {
+    const TYPE: u16 = 239;
+    const NAME: &str = "queue.closing";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        ""
+    }
+
+    fn check(_: &str) -> Result<(), RouteError> {
+        Ok(())
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::ORDERLY_CLOSE
+    }
+}
+
+impl Operation for QueueClosingRequest {
+    type Reply = QueueClosingReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

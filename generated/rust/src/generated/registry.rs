@@ -183,6 +183,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "queue.steps", kind: 237, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueStepsReply> },
     RecordCodec { name: "queue.step_jobs", kind: 238, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueStepJobsRequest> },
     RecordCodec { name: "queue.step_jobs", kind: 238, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueStepJobsReply> },
+    RecordCodec { name: "queue.closing", kind: 239, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueClosingRequest> },
+    RecordCodec { name: "queue.closing", kind: 239, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueClosingReply> },
     RecordCodec { name: "queue.notify", kind: 209, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueNotify> },
     RecordCodec { name: "queue.recall", kind: 224, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueRecall> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamBeginRequest> },

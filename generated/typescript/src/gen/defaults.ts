@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0xc131606a9ce5ee47n;
+export const specFingerprint = 0xd30137912ab29e1bn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -61,6 +61,7 @@ export const queueRaisedReservationMaxMs = 3600000; // Q-33
 export const queueStuckLogIntervalMs = 60000;
 export const queueLogIntervalMs = 10000;
 export const queueFetchPauseMs = 5000; // T-46
+export const queueStepPauseMs = 5000;
 export const queueUndecodableAttempts = 24;
 export const queueKeyedResendMs = 10000;
 export const resultKeepMs = 86400000;

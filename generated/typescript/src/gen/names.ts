@@ -176,6 +176,8 @@ export type EventName =
   | 'fitz.queue.stalled'
   | 'fitz.queue.stuck'
   | 'fitz.queue.consumer_failed'
+  | 'fitz.queue.step_repeated'
+  | 'fitz.queue.step_after_failure'
   | 'fitz.outbox.resent'
   | 'fitz.outbox.abandoned'
   | 'fitz.unknown_option';

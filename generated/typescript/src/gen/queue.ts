@@ -3755,6 +3755,36 @@ function readQueueStepJobsReply(r: Reader): QueueStepJobsReply {
 }
 
 /**
+ * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
+ * Rules: Q-58.
+ */
+export interface QueueClosingRequest {
+}
+
+function writeQueueClosingRequest(_w: Writer): void {
+}
+
+function readQueueClosingRequest(_r: Reader): QueueClosingRequest {
+  return {};
+}
+
+/**
+ * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
+ * Rules: Q-58.
+ */
+export interface QueueClosingReply {
+}
+
+function writeQueueClosingReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readQueueClosingReply(r: Reader): QueueClosingReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -4433,6 +4463,23 @@ export const queueStepJobs: Operation<QueueStepJobsRequest, QueueStepJobsReply> 
   needs: () => Capability.flows,
   request: /* @__PURE__ */ codec(writeQueueStepJobsRequest, readQueueStepJobsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepJobsReply, readQueueStepJobsReply),
+};
+
+/**
+ * Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
+ * The broker may reject it with queue.bad_request, queue.full.
+ * Rules: Q-58.
+ */
+export const queueClosing: Operation<QueueClosingRequest, QueueClosingReply> = {
+  name: 'queue.closing',
+  domain: 'queue',
+  type: 239,
+  readOnly: false,
+  subject: () => '',
+  check: () => {},
+  needs: () => Capability.orderlyClose,
+  request: /* @__PURE__ */ codec(writeQueueClosingRequest, readQueueClosingRequest),
+  reply: /* @__PURE__ */ codec(writeQueueClosingReply, readQueueClosingReply),
 };
 
 /**

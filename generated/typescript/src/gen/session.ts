@@ -93,6 +93,8 @@ export const Capability = {
   jobSteering: 137438953472n,
   /** Steps of a job, with which it keeps checkpoints and waits for other jobs, for a time or for a signal. */
   flows: 274877906944n,
+  /** CLOSING, with which a client frees the jobs that it has received when its session ends. */
+  orderlyClose: 549755813888n,
 };
 
 export type { Refusal } from '../base/codec.js';

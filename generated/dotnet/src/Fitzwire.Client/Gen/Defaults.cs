@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xc131606a9ce5ee47;
+    public const ulong SpecFingerprint = 0xd30137912ab29e1b;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -74,6 +74,7 @@ internal static class Defaults
     public static readonly TimeSpan QueueStuckLogInterval = TimeSpan.FromMilliseconds(60000);
     public static readonly TimeSpan QueueLogInterval = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan QueueFetchPause = TimeSpan.FromMilliseconds(5000); // T-46
+    public static readonly TimeSpan QueueStepPause = TimeSpan.FromMilliseconds(5000);
     public const int QueueUndecodableAttempts = 24;
     public static readonly TimeSpan QueueKeyedResend = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan ResultKeep = TimeSpan.FromMilliseconds(86400000);

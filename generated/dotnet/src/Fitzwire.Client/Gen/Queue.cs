@@ -4925,6 +4925,50 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+/// ends.
+/// Rules: Q-58.
+/// </summary>
+internal sealed record QueueClosingRequest
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueClosingRequest(Writer w, QueueClosingRequest v)
+    {
+    }
+
+    public static QueueClosingRequest ReadQueueClosingRequest(Reader r)
+    {
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+/// ends.
+/// Rules: Q-58.
+/// </summary>
+internal sealed record QueueClosingReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueClosingReply(Writer w, QueueClosingReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueClosingReply ReadQueueClosingReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -5663,6 +5707,25 @@ internal static partial class Operations
         Needs = request => Capability.Flows,
         Request = new(Codecs.WriteQueueStepJobsRequest, Codecs.ReadQueueStepJobsRequest),
         Reply = new(Codecs.WriteQueueStepJobsReply, Codecs.ReadQueueStepJobsReply),
+    };
+
+    /// <summary>
+    /// Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+    /// ends.
+    /// The broker may reject it with queue.bad_request, queue.full.
+    /// Rules: Q-58.
+    /// </summary>
+    public static readonly Operation<QueueClosingRequest, QueueClosingReply> QueueClosing = new()
+    {
+        Name = "queue.closing",
+        Domain = "queue",
+        Type = 239,
+        ReadOnly = false,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.OrderlyClose,
+        Request = new(Codecs.WriteQueueClosingRequest, Codecs.ReadQueueClosingRequest),
+        Reply = new(Codecs.WriteQueueClosingReply, Codecs.ReadQueueClosingReply),
     };
 
     /// <summary>

@@ -169,6 +169,8 @@ internal static class Records
         RecordCodec.Of("queue.steps", 237, true, true, Operations.QueueSteps.Reply),
         RecordCodec.Of("queue.step_jobs", 238, false, false, Operations.QueueStepJobs.Request),
         RecordCodec.Of("queue.step_jobs", 238, true, true, Operations.QueueStepJobs.Reply),
+        RecordCodec.Of("queue.closing", 239, false, false, Operations.QueueClosing.Request),
+        RecordCodec.Of("queue.closing", 239, true, true, Operations.QueueClosing.Reply),
         RecordCodec.Of("queue.notify", 209, true, false, Messages.QueueNotify),
         RecordCodec.Of("queue.recall", 224, true, false, Messages.QueueRecall),
         RecordCodec.Of("stream.begin", 600, false, false, Operations.StreamBegin.Request),

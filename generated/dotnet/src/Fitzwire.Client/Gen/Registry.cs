@@ -83,6 +83,7 @@ internal static class Registry
         236 => RecordClass.Request,
         237 => RecordClass.Request,
         238 => RecordClass.Request,
+        239 => RecordClass.Request,
         240 => RecordClass.Control,
         241 => RecordClass.Control,
         242 => RecordClass.Control,

@@ -123,12 +123,15 @@ internal enum Capability : ulong
     /// Steps of a job, with which it keeps checkpoints and waits for other jobs, for a time or for a signal.
     /// </summary>
     Flows = 0x4000000000,
+
+    /// <summary>CLOSING, with which a client frees the jobs that it has received when its session ends.</summary>
+    OrderlyClose = 0x8000000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x7fffff000f;
+    public const Capability Announced = (Capability)0xffffff000f;
 }
 
 internal static class Refusals

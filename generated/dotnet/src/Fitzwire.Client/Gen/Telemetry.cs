@@ -422,6 +422,12 @@ public static class FitzTelemetry
     /// <summary>A consumer stopped with an error.</summary>
     public const string QueueConsumerFailedEvent = "fitz.queue.consumer_failed";
 
+    /// <summary>A handler used the name of a step twice, and got the first result again.</summary>
+    public const string QueueStepRepeatedEvent = "fitz.queue.step_repeated";
+
+    /// <summary>A handler began a step after another had failed, although a retry runs the failed step again.</summary>
+    public const string QueueStepAfterFailureEvent = "fitz.queue.step_after_failure";
+
     /// <summary>An outbox resends messages that may already be stored; the count is how many.</summary>
     public const string OutboxResentEvent = "fitz.outbox.resent";
 

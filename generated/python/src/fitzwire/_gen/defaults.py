@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0xC131606A9CE5EE47
+SPEC_FINGERPRINT: Final = 0xD30137912AB29E1B
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -65,6 +65,7 @@ QUEUE_RAISED_RESERVATION_MAX: Final = 3600.0  # Q-33
 QUEUE_STUCK_LOG_INTERVAL: Final = 60.0  # Q-32
 QUEUE_LOG_INTERVAL: Final = 10.0  # Q-39
 QUEUE_FETCH_PAUSE: Final = 5.0  # T-46
+QUEUE_STEP_PAUSE: Final = 5.0  # Q-155
 QUEUE_UNDECODABLE_ATTEMPTS: Final = 24  # Q-90
 QUEUE_KEYED_RESEND: Final = 10.0  # Q-30
 RESULT_KEEP: Final = 86400.0

@@ -178,6 +178,8 @@ EventName: TypeAlias = Literal[
     "fitz.queue.stalled",
     "fitz.queue.stuck",
     "fitz.queue.consumer_failed",
+    "fitz.queue.step_repeated",
+    "fitz.queue.step_after_failure",
     "fitz.outbox.resent",
     "fitz.outbox.abandoned",
     "fitz.unknown_option",

@@ -3952,6 +3952,39 @@ def read_queue_step_jobs_reply(r: Reader) -> QueueStepJobsReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueClosingRequest:
+    """Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+    ends.
+    Rules: Q-58.
+    """
+
+
+def write_queue_closing_request(w: Writer, v: QueueClosingRequest) -> None:
+    pass
+
+
+def read_queue_closing_request(r: Reader) -> QueueClosingRequest:
+    return QueueClosingRequest()
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueClosingReply:
+    """Announce that the client closes in good order, so that the jobs that it has received are freed when its session
+    ends.
+    Rules: Q-58.
+    """
+
+
+def write_queue_closing_reply(w: Writer, v: QueueClosingReply) -> None:
+    w.u8(0)
+
+
+def read_queue_closing_reply(r: Reader) -> QueueClosingReply:
+    r.constant(r.u8(), 0)
+    return QueueClosingReply()
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -4603,6 +4636,22 @@ QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Op
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.backend_error, storage.corrupt.
 Rules: Q-134, Q-138.
+"""
+
+QUEUE_CLOSING: Final[Operation[QueueClosingRequest, QueueClosingReply]] = Operation(
+    name="queue.closing",
+    domain="queue",
+    type=239,
+    read_only=False,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.ORDERLY_CLOSE,
+    request=Codec(write=write_queue_closing_request, read=read_queue_closing_request),
+    reply=Codec(write=write_queue_closing_reply, read=read_queue_closing_reply),
+)
+"""Announce that the client closes in good order, so that the jobs that it has received are freed when its session ends.
+The broker may reject it with queue.bad_request, queue.full.
+Rules: Q-58.
 """
 
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")

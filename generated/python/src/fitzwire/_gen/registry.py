@@ -72,6 +72,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     236: "request",
     237: "request",
     238: "request",
+    239: "request",
     240: "control",
     241: "control",
     242: "control",

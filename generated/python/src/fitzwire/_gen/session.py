@@ -98,6 +98,8 @@ class Capability(IntFlag):
     """
     FLOWS = 0x4000000000
     """Steps of a job, with which it keeps checkpoints and waits for other jobs, for a time or for a signal."""
+    ORDERLY_CLOSE = 0x8000000000
+    """CLOSING, with which a client frees the jobs that it has received when its session ends."""
 
 
 CODED_STATUS: Final = 1
