@@ -52,11 +52,11 @@ func (f *file) source(s *descriptor.Subscription) {
 	f.P("const $source: %s<%s> = {", f.useType("../core/registration.js", "Source"), f.structType(s.Item, asOutput))
 	f.P("  feed: %s,", f.use(module(d), variable(d.Full("feed"))))
 	f.P("  decoders: {")
-	f.P("    [%s.type]($value) {", push)
+	f.P("    [%s.type]($value, $engine) {", push)
 	f.P("      const $push = %s.decode($value);", push)
 	f.P("      %s(%s, $push.%s);", f.use("../base/pattern.js", "parseRoute"),
 		f.use("./routes.js", source.Camel(d.Scheme)+"Routes"), property(route))
-	f.P("      return [$push.%s, %s($push)];", property(id), f.converter("decode", s.Item))
+	f.P("      return [$push.%s, %s($engine, $push)];", property(id), f.converter("decode", s.Item))
 	f.P("    },")
 	f.P("  },")
 	f.P("};")

@@ -114,10 +114,10 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	switch {
 	case m.Result != nil:
-		f.P("    return %s(%s);", f.converter("decode", m.Result), ask)
+		f.P("    return %s(this.#engine, %s);", f.converter("decode", m.Result), ask)
 	case m.Returns != nil:
 		f.P("    const $r = %s;", ask)
-		f.P("    return %s;", f.decodeField(m.Returns))
+		f.P("    return %s;", f.decodeField(m.Returns, "this.#engine"))
 	default:
 		f.P("    %s;", ask)
 	}
@@ -166,7 +166,7 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 		more = "$r." + property(pager.More)
 	}
 	f.P("    return %s(this.#engine, %s, %s, $request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
-	f.P("      items: ($r) => %s,", f.decodeField(pager.Items))
+	f.P("      items: ($r) => %s,", f.decodeField(pager.Items, "this.#engine"))
 	f.P("      more: ($r) => %s,", more)
 	f.P("      next: ($r) => %s,", next)
 	f.P("      cursor: %s,", quoted(property(pager.Cursor)))

@@ -114,13 +114,14 @@ func (f *file) declare(t *descriptor.Type) {
 	if t.Received {
 		f.P("")
 		f.P("/** @internal */")
-		f.P("export function decode%s($r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
-		f.P("  return %s({", f.use("../base/stringify.js", "stringifiable"))
+		f.P("export function decode%s($engine: %s, $r: %s): %s {", name, f.useType("../core/engine.js", "Engine"),
+			f.wire(t.Record), f.structType(t, asOutput))
+		f.P("  return %s($engine, {", f.use("../base/stringify.js", "stringifiable"))
 		if pushed {
 			f.P("    kind: 'notice',")
 		}
 		for _, v := range t.Fields {
-			f.P("    %s: %s,", publicName(v), f.decodeField(v))
+			f.P("    %s: %s,", publicName(v), f.decodeField(v, "$engine"))
 		}
 		f.P("  });")
 		f.P("}")
@@ -262,9 +263,9 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 }
 
 // decodeField is decode for a field of the wire record $r, which may be absent.
-func (f *file) decodeField(v *descriptor.Value) string {
+func (f *file) decodeField(v *descriptor.Value, engine string) string {
 	x := "$r." + property(v.Field)
-	converted, absent := f.decode(v, x), "undefined"
+	converted, absent := f.decode(v, x, engine), "undefined"
 	if !v.Optional() || v.Nullable && converted == x {
 		return converted
 	}
@@ -274,8 +275,9 @@ func (f *file) decodeField(v *descriptor.Value) string {
 	return fmt.Sprintf("%s === undefined ? %s : %s", x, absent, converted)
 }
 
-// decode returns the expression that converts the wire value x to its public form.
-func (f *file) decode(v *descriptor.Value, x string) string {
+// decode returns the expression that converts the wire value x to its public form. The expression engine is the
+// client's engine, whose options decide how a struct becomes JSON.
+func (f *file) decode(v *descriptor.Value, x, engine string) string {
 	switch v.Shape {
 	case descriptor.Switch:
 		return x + " !== 0"
@@ -286,9 +288,9 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 	case descriptor.Word:
 		return fmt.Sprintf("%s(%s, %s)", f.use("../core/method.js", "decodeWord"), x, f.converter("numbersOf", v.Type))
 	case descriptor.Struct:
-		return fmt.Sprintf("%s(%s)", f.converter("decode", v.Type), x)
+		return fmt.Sprintf("%s(%s, %s)", f.converter("decode", v.Type), engine, x)
 	case descriptor.Sequence:
-		if item := f.decode(v.Elem, "one"); item != "one" {
+		if item := f.decode(v.Elem, "one", engine); item != "one" {
 			return fmt.Sprintf("%s.map((one) => %s)", x, item)
 		}
 	case descriptor.Map:

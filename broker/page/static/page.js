@@ -1779,7 +1779,8 @@ var limits = {
 };
 var connectOptions = [
   ...Object.keys(limits),
-  ...["token", "ownerId", "serviceName", "waitForBroker", "signal", "hooks", "dial", "clock", "random"]
+  ...["token", "ownerId", "serviceName", "waitForBroker", "signal", "hooks", "dial", "clock", "random"],
+  "keepBigInts"
 ];
 function limitsOf(options) {
   const all = { ...limits };
@@ -2105,7 +2106,7 @@ var Registrations = class {
     let id;
     let item;
     try {
-      [id, item] = decode2(value);
+      [id, item] = decode2(value, this.#session.engine);
     } catch (error) {
       const id2 = idOf(value);
       for (const hit of [...this.#byId.values()]) {
@@ -2909,6 +2910,7 @@ var Engine = class {
   limits;
   serviceName;
   hooks;
+  keepBigInts;
   /** The addresses in errors and telemetry. */
   server;
   /** Tells the broker which sessions are this client's (N-18). */
@@ -2954,6 +2956,7 @@ var Engine = class {
     this.wiring = wiring;
     this.options = options;
     this.hooks = options.hooks;
+    this.keepBigInts = options.keepBigInts ?? false;
     this.#addresses = parseAddresses(url, platform2);
     this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform2.clock;
@@ -4271,13 +4274,13 @@ function toJSON() {
   return Object.fromEntries(fields.map(([key2, { value }]) => [key2, jsonOf(value)]));
 }
 var hidden = { value: toJSON, configurable: true, writable: true };
-function stringifiable(result) {
-  return Object.defineProperty(result, "toJSON", hidden);
+function stringifiable(source2, result) {
+  return source2.keepBigInts ? result : Object.defineProperty(result, "toJSON", hidden);
 }
 
 // ../../generated/typescript/src/gen/lease_methods.ts
-function decodeLeaseInfo($r) {
-  return stringifiable({
+function decodeLeaseInfo($engine, $r) {
+  return stringifiable($engine, {
     held: $r.held,
     ownerId: $r.ownerId,
     ttlRemainingMs: $r.ttlRemaining === void 0 ? void 0 : Number($r.ttlRemaining) * 1e3,
@@ -4300,7 +4303,7 @@ var LeaseMethods = class {
     const $request = () => ({
       route
     });
-    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, $request, options.signal));
+    return decodeLeaseInfo(this.#engine, await ask(this.#engine, leaseQuery, route, $request, options.signal));
   }
 };
 
@@ -6394,7 +6397,7 @@ function upload(engine, route, source2, signal, isBody) {
 async function store(transfer, blocks) {
   const file = await create(transfer, false);
   try {
-    return stringifiable({ id: file.id, size: await fill(transfer, file, blocks) });
+    return stringifiable(transfer.link.engine, { id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {
     transfer.link.drop(file.id);
     throw error;

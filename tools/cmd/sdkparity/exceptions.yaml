@@ -88,6 +88,9 @@
 - why: Browsers slow down the timers of a page in the background.
   only: {typescript: [acquire_options.allow_throttled_renewal, hold_options.allow_throttled_renewal]}
 
+- why: Only JavaScript's JSON has no form for a 64-bit integer, so its results either convert it or leave it to a replacer.
+  only: {typescript: [connect_options.keep_big_ints]}
+
 - why: TLS is set up as on the platform; in Python an SSLContext loads all files.
   only:
     go typescript python: [connect_options.tls_config]

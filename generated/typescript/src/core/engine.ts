@@ -63,6 +63,7 @@ export class Engine {
   readonly limits: Limits;
   readonly serviceName: string;
   readonly hooks: Hooks | undefined;
+  readonly keepBigInts: boolean;
   /** The addresses in errors and telemetry. */
   readonly server: string;
   /** Tells the broker which sessions are this client's (N-18). */
@@ -100,6 +101,7 @@ export class Engine {
     this.wiring = wiring;
     this.options = options;
     this.hooks = options.hooks;
+    this.keepBigInts = options.keepBigInts ?? false;
     this.#addresses = parseAddresses(url, platform);
     this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform.clock;

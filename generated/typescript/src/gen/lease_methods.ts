@@ -20,8 +20,8 @@ export interface LeaseInfo {
 }
 
 /** @internal */
-export function decodeLeaseInfo($r: Wire_LeaseQueryReply): LeaseInfo {
-  return stringifiable({
+export function decodeLeaseInfo($engine: Engine, $r: Wire_LeaseQueryReply): LeaseInfo {
+  return stringifiable($engine, {
     held: $r.held,
     ownerId: $r.ownerId,
     ttlRemainingMs: $r.ttlRemaining === undefined ? undefined : Number($r.ttlRemaining) * 1000,
@@ -48,6 +48,6 @@ export class LeaseMethods {
     const $request = (): LeaseQueryRequest => ({
       route: route,
     });
-    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, $request, options.signal));
+    return decodeLeaseInfo(this.#engine, await ask(this.#engine, leaseQuery, route, $request, options.signal));
   }
 }

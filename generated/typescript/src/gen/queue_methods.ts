@@ -114,8 +114,8 @@ export function encodeQueueParent(v: QueueParent): Wire_QueueParent {
 }
 
 /** @internal */
-export function decodeQueueParent($r: Wire_QueueParent): QueueParent {
-  return stringifiable({
+export function decodeQueueParent($engine: Engine, $r: Wire_QueueParent): QueueParent {
+  return stringifiable($engine, {
     route: $r.route,
     id: $r.id,
     step: $r.step,
@@ -131,8 +131,8 @@ export interface QueueSubmission {
 }
 
 /** @internal */
-export function decodeQueueSubmission($r: Wire_QueueEnqueueReply): QueueSubmission {
-  return stringifiable({
+export function decodeQueueSubmission($engine: Engine, $r: Wire_QueueEnqueueReply): QueueSubmission {
+  return stringifiable($engine, {
     messageId: $r.messageId,
     duplicate: $r.duplicate === undefined ? false : $r.duplicate,
   });
@@ -147,8 +147,8 @@ export interface QueueReceipt {
 }
 
 /** @internal */
-export function decodeQueueReceipt($r: Wire_QueueEnqueueBatchReply): QueueReceipt {
-  return stringifiable({
+export function decodeQueueReceipt($engine: Engine, $r: Wire_QueueEnqueueBatchReply): QueueReceipt {
+  return stringifiable($engine, {
     firstId: $r.firstId,
     duplicate: $r.duplicate,
   });
@@ -254,8 +254,8 @@ export interface QueueDuplicate {
 }
 
 /** @internal */
-export function decodeQueueDuplicate($r: Wire_QueueDuplicate): QueueDuplicate {
-  return stringifiable({
+export function decodeQueueDuplicate($engine: Engine, $r: Wire_QueueDuplicate): QueueDuplicate {
+  return stringifiable($engine, {
     entry: $r.entry,
     messageId: $r.messageId,
   });
@@ -272,11 +272,11 @@ export interface QueueBatchSubmission {
 }
 
 /** @internal */
-export function decodeQueueBatchSubmission($r: Wire_QueueEnqueueBatchReply): QueueBatchSubmission {
-  return stringifiable({
+export function decodeQueueBatchSubmission($engine: Engine, $r: Wire_QueueEnqueueBatchReply): QueueBatchSubmission {
+  return stringifiable($engine, {
     firstId: $r.firstId,
     duplicate: $r.duplicate,
-    duplicates: $r.duplicates === undefined ? [] : $r.duplicates.map((one) => decodeQueueDuplicate(one)),
+    duplicates: $r.duplicates === undefined ? [] : $r.duplicates.map((one) => decodeQueueDuplicate($engine, one)),
   });
 }
 
@@ -341,8 +341,8 @@ export interface QueueMessageInfo<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function decodeQueueMessageInfo($r: Wire_QueueMessageInfo): Required<QueueMessageInfo<Uint8Array>> {
-  return stringifiable({
+export function decodeQueueMessageInfo($engine: Engine, $r: Wire_QueueMessageInfo): Required<QueueMessageInfo<Uint8Array>> {
+  return stringifiable($engine, {
     id: $r.id,
     state: decodeWord($r.state, numbersOfQueueMessageState),
     attempts: $r.attempts,
@@ -368,8 +368,8 @@ export interface QueueKeyLimits {
 }
 
 /** @internal */
-export function decodeQueueKeyLimits($r: Wire_QueueKeyLimitsReply): QueueKeyLimits {
-  return stringifiable({
+export function decodeQueueKeyLimits($engine: Engine, $r: Wire_QueueKeyLimitsReply): QueueKeyLimits {
+  return stringifiable($engine, {
     windowMs: Number($r.window) * 1,
     longestLifetimeMs: Number($r.longestLifetime) * 1000,
   });
@@ -419,8 +419,8 @@ export interface QueuePolicy {
 }
 
 /** @internal */
-export function decodeQueuePolicy($r: Wire_QueuePolicy): QueuePolicy {
-  return stringifiable({
+export function decodeQueuePolicy($engine: Engine, $r: Wire_QueuePolicy): QueuePolicy {
+  return stringifiable($engine, {
     paused: $r.paused,
     concurrency: $r.concurrency,
     rate: $r.rate,
@@ -473,8 +473,8 @@ export interface QueueStall {
 }
 
 /** @internal */
-export function decodeQueueStall($r: Wire_QueueStall): QueueStall {
-  return stringifiable({
+export function decodeQueueStall($engine: Engine, $r: Wire_QueueStall): QueueStall {
+  return stringifiable($engine, {
     cause: decodeWord($r.cause, numbersOfQueueStallCause),
     waitedMs: Number($r.waited) * 1,
     heldBy: $r.heldBy,
@@ -498,8 +498,8 @@ export interface QueueHeldSlot {
 }
 
 /** @internal */
-export function decodeQueueHeldSlot($r: Wire_QueueHeldSlot): QueueHeldSlot {
-  return stringifiable({
+export function decodeQueueHeldSlot($engine: Engine, $r: Wire_QueueHeldSlot): QueueHeldSlot {
+  return stringifiable($engine, {
     id: $r.id,
     cancelled: $r.cancelled,
     heldForMs: Number($r.heldFor) * 1,
@@ -580,8 +580,8 @@ export interface QueueInfo {
 }
 
 /** @internal */
-export function decodeQueueInfo($r: Wire_QueueInfoReply): QueueInfo {
-  return stringifiable({
+export function decodeQueueInfo($engine: Engine, $r: Wire_QueueInfoReply): QueueInfo {
+  return stringifiable($engine, {
     ready: $r.ready,
     delayed: $r.delayed,
     blocked: $r.blocked,
@@ -590,15 +590,15 @@ export function decodeQueueInfo($r: Wire_QueueInfoReply): QueueInfo {
     finished: $r.finished,
     groups: $r.groups,
     gate: decodeWord($r.gate, numbersOfQueueGate),
-    policy: decodeQueuePolicy($r.policy),
+    policy: decodeQueuePolicy($engine, $r.policy),
     heldGroup: $r.heldGroup,
     heldBy: $r.heldBy,
     heldForMs: $r.heldFor === undefined ? undefined : Number($r.heldFor) * 1,
     oldestMs: $r.oldest === undefined ? undefined : Number($r.oldest) * 1,
-    readyStall: $r.readyStall === undefined ? undefined : decodeQueueStall($r.readyStall),
-    blockedStall: $r.blockedStall === undefined ? undefined : decodeQueueStall($r.blockedStall),
+    readyStall: $r.readyStall === undefined ? undefined : decodeQueueStall($engine, $r.readyStall),
+    blockedStall: $r.blockedStall === undefined ? undefined : decodeQueueStall($engine, $r.blockedStall),
     heldSlots: $r.heldSlots,
-    heldSlot: $r.heldSlot === undefined ? undefined : decodeQueueHeldSlot($r.heldSlot),
+    heldSlot: $r.heldSlot === undefined ? undefined : decodeQueueHeldSlot($engine, $r.heldSlot),
     groupRate: $r.groupRate,
     groupRatePeriodMs: $r.groupRatePeriod === undefined ? undefined : Number($r.groupRatePeriod) * 1,
     holdOnDead: $r.holdOnDead,
@@ -692,8 +692,8 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function decodeQueueJobRecord($r: Wire_QueueJobRecord): Required<QueueJobRecord<Uint8Array>> {
-  return stringifiable({
+export function decodeQueueJobRecord($engine: Engine, $r: Wire_QueueJobRecord): Required<QueueJobRecord<Uint8Array>> {
+  return stringifiable($engine, {
     id: $r.id,
     state: decodeWord($r.state, numbersOfQueueJobState),
     attempts: $r.attempts,
@@ -709,7 +709,7 @@ export function decodeQueueJobRecord($r: Wire_QueueJobRecord): Required<QueueJob
     readyAt: $r.readyAt === undefined ? undefined : decodeInstant($r.readyAt),
     expiresAt: $r.expiresAt === undefined ? undefined : decodeInstant($r.expiresAt),
     finishedAt: $r.finishedAt === undefined ? undefined : decodeInstant($r.finishedAt),
-    parent: $r.parent === undefined ? undefined : decodeQueueParent($r.parent),
+    parent: $r.parent === undefined ? undefined : decodeQueueParent($engine, $r.parent),
     depth: $r.depth,
     awaitedStep: $r.awaitedStep === undefined ? '' : $r.awaitedStep,
   });
@@ -731,8 +731,8 @@ export interface QueueStoppedGroup {
 }
 
 /** @internal */
-export function decodeQueueStoppedGroup($r: Wire_QueueStoppedGroup): Required<QueueStoppedGroup> {
-  return stringifiable({
+export function decodeQueueStoppedGroup($engine: Engine, $r: Wire_QueueStoppedGroup): Required<QueueStoppedGroup> {
+  return stringifiable($engine, {
     group: $r.group,
     paused: $r.paused,
     pausedUntil: $r.pausedUntil === undefined ? undefined : decodeInstant($r.pausedUntil),
@@ -749,9 +749,9 @@ export interface QueueStoppedGroups {
 }
 
 /** @internal */
-export function decodeQueueStoppedGroups($r: Wire_QueueStoppedGroupsReply): QueueStoppedGroups {
-  return stringifiable({
-    groups: $r.groups.map((one) => decodeQueueStoppedGroup(one)),
+export function decodeQueueStoppedGroups($engine: Engine, $r: Wire_QueueStoppedGroupsReply): QueueStoppedGroups {
+  return stringifiable($engine, {
+    groups: $r.groups.map((one) => decodeQueueStoppedGroup($engine, one)),
     truncated: $r.truncated,
   });
 }
@@ -767,8 +767,8 @@ export interface QueueStepValue {
 }
 
 /** @internal */
-export function decodeQueueStepValue($r: Wire_QueueSetStepReply): QueueStepValue {
-  return stringifiable({
+export function decodeQueueStepValue($engine: Engine, $r: Wire_QueueSetStepReply): QueueStepValue {
+  return stringifiable($engine, {
     value: $r.value,
     duplicate: $r.duplicate,
     timedOut: $r.timedOut,
@@ -814,8 +814,8 @@ export interface QueueStep<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function decodeQueueStep($r: Wire_QueueStep): Required<QueueStep<Uint8Array>> {
-  return stringifiable({
+export function decodeQueueStep($engine: Engine, $r: Wire_QueueStep): Required<QueueStep<Uint8Array>> {
+  return stringifiable($engine, {
     name: $r.name,
     state: decodeWord($r.state, numbersOfQueueStepState),
     timedOut: $r.timedOut,
@@ -847,8 +847,8 @@ export interface QueueStepJob<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function decodeQueueStepJob($r: Wire_QueueStepJob): QueueStepJob<Uint8Array> {
-  return stringifiable({
+export function decodeQueueStepJob($engine: Engine, $r: Wire_QueueStepJob): QueueStepJob<Uint8Array> {
+  return stringifiable($engine, {
     route: $r.route,
     id: $r.id,
     state: decodeWord($r.state, numbersOfQueueJobState),
@@ -1469,7 +1469,7 @@ export class QueueMethods {
       parent: options.parent === undefined ? undefined : encodeQueueParent(options.parent),
       allowFailure: options.allowFailure === undefined ? undefined : unlessZero(options.allowFailure),
     });
-    return decodeQueueSubmission(await askSending(this.#engine, queueEnqueue_submit, route, $request, options.signal, options.attachment));
+    return decodeQueueSubmission(this.#engine, await askSending(this.#engine, queueEnqueue_submit, route, $request, options.signal, options.attachment));
   }
 
   /**
@@ -1493,7 +1493,7 @@ export class QueueMethods {
       parent: options.parent === undefined ? undefined : encodeQueueParent(options.parent),
       allowFailure: options.allowFailure === undefined ? undefined : unlessZero(options.allowFailure),
     });
-    return decodeQueueReceipt(await askSending(this.#engine, queueEnqueueBatch, route, $request, options.signal));
+    return decodeQueueReceipt(this.#engine, await askSending(this.#engine, queueEnqueueBatch, route, $request, options.signal));
   }
 
   /**
@@ -1516,7 +1516,7 @@ export class QueueMethods {
       parent: options.parent === undefined ? undefined : encodeQueueParent(options.parent),
       allowFailure: options.allowFailure === undefined ? undefined : unlessZero(options.allowFailure),
     });
-    return decodeQueueBatchSubmission(await askSending(this.#engine, queueEnqueueBatch_submitMany, route, $request, options.signal));
+    return decodeQueueBatchSubmission(this.#engine, await askSending(this.#engine, queueEnqueueBatch_submitMany, route, $request, options.signal));
   }
 
   /**
@@ -1535,7 +1535,7 @@ export class QueueMethods {
       group: options.group === undefined ? undefined : unlessZero(options.group),
     });
     return paged(this.#engine, queuePeek, route, $request, options.signal, {
-      items: ($r) => $r.messages.map((one) => decodeQueueMessageInfo(one)),
+      items: ($r) => $r.messages.map((one) => decodeQueueMessageInfo(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'after',
@@ -1591,7 +1591,7 @@ export class QueueMethods {
     const $request = (): QueueKeyLimitsRequest => ({
       route: route,
     });
-    return decodeQueueKeyLimits(await ask(this.#engine, queueKeyLimits, route, $request, options.signal));
+    return decodeQueueKeyLimits(this.#engine, await ask(this.#engine, queueKeyLimits, route, $request, options.signal));
   }
 
   /**
@@ -1635,7 +1635,7 @@ export class QueueMethods {
     const $request = (): QueueInfoRequest => ({
       route: route,
     });
-    return decodeQueueInfo(await ask(this.#engine, queueInfo, route, $request, options.signal));
+    return decodeQueueInfo(this.#engine, await ask(this.#engine, queueInfo, route, $request, options.signal));
   }
 
   /**
@@ -1671,7 +1671,7 @@ export class QueueMethods {
       messageId: messageId,
     });
     const $r = await ask(this.#engine, queueGet, route, $request, options.signal);
-    return decodeQueueJobRecord($r.record);
+    return decodeQueueJobRecord(this.#engine, $r.record);
   }
 
   /**
@@ -1697,7 +1697,7 @@ export class QueueMethods {
       knownFor: options.knownForMs === undefined ? undefined : unlessZero(BigInt(units('knownForMs', options.knownForMs, 1))),
     });
     const $r = await ask(this.#engine, queueWait, route, $request, options.signal);
-    return decodeQueueJobRecord($r.record);
+    return decodeQueueJobRecord(this.#engine, $r.record);
   }
 
   /**
@@ -1715,7 +1715,7 @@ export class QueueMethods {
       unique: unique,
     });
     const $r = await ask(this.#engine, queueGetUnique, route, $request, options.signal);
-    return decodeQueueJobRecord($r.record);
+    return decodeQueueJobRecord(this.#engine, $r.record);
   }
 
   /**
@@ -1876,7 +1876,7 @@ export class QueueMethods {
     const $request = (): QueueStoppedGroupsRequest => ({
       route: route,
     });
-    return decodeQueueStoppedGroups(await ask(this.#engine, queueStoppedGroups, route, $request, options.signal));
+    return decodeQueueStoppedGroups(this.#engine, await ask(this.#engine, queueStoppedGroups, route, $request, options.signal));
   }
 
   /**
@@ -1898,7 +1898,7 @@ export class QueueMethods {
       name: name,
       value: copyOf(value, 'value'),
     });
-    return decodeQueueStepValue(await askResending(this.#engine, queueSetStep, route, $request, options.signal));
+    return decodeQueueStepValue(this.#engine, await askResending(this.#engine, queueSetStep, route, $request, options.signal));
   }
 
   /**
@@ -1918,7 +1918,7 @@ export class QueueMethods {
       name: options.name === undefined ? undefined : unlessZero(options.name),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
-      items: ($r) => $r.steps.map((one) => decodeQueueStep(one)),
+      items: ($r) => $r.steps.map((one) => decodeQueueStep(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'after',
@@ -1944,7 +1944,7 @@ export class QueueMethods {
       name: name,
     });
     return paged(this.#engine, queueStepJobs, route, $request, options.signal, {
-      items: ($r) => $r.jobs.map((one) => decodeQueueStepJob(one)),
+      items: ($r) => $r.jobs.map((one) => decodeQueueStepJob(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'start',

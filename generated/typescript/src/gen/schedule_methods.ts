@@ -64,8 +64,8 @@ export function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName):
 }
 
 /** @internal */
-export function decodeScheduleEntry($r: Wire_ScheduleEntry): Required<ScheduleEntry<Uint8Array>> {
-  return stringifiable({
+export function decodeScheduleEntry($engine: Engine, $r: Wire_ScheduleEntry): Required<ScheduleEntry<Uint8Array>> {
+  return stringifiable($engine, {
     route: $r.route,
     cron: $r.cron,
     payload: $r.payload,
@@ -84,8 +84,8 @@ export interface ScheduleReceipt {
 }
 
 /** @internal */
-export function decodeScheduleReceipt($r: Wire_ScheduleDefineReply): ScheduleReceipt {
-  return stringifiable({
+export function decodeScheduleReceipt($engine: Engine, $r: Wire_ScheduleDefineReply): ScheduleReceipt {
+  return stringifiable($engine, {
     nextAt: decodeInstant($r.nextAt),
     warning: $r.warning,
   });
@@ -174,8 +174,8 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function decodeScheduleInfo($r: Wire_ScheduleInfo): Required<ScheduleInfo<Uint8Array>> {
-  return stringifiable({
+export function decodeScheduleInfo($engine: Engine, $r: Wire_ScheduleInfo): Required<ScheduleInfo<Uint8Array>> {
+  return stringifiable($engine, {
     route: $r.route,
     cron: $r.cron,
     payload: $r.payload,
@@ -332,7 +332,7 @@ export class ScheduleMethods {
       limit: BigInt(scheduleListPageMax),
     });
     return paged(this.#engine, scheduleListV2, '', $request, options.signal, {
-      items: ($r) => $r.entries.map((one) => decodeScheduleEntry(one)),
+      items: ($r) => $r.entries.map((one) => decodeScheduleEntry(this.#engine, one)),
       more: ($r) => $r.hasMore,
       next: ($r) => $r.continuation,
       cursor: 'continuation',
@@ -373,7 +373,7 @@ export class ScheduleMethods {
       keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
       defaultKeepFinished: options.defaultKeepFinishedMs === undefined ? undefined : unlessZero(BigInt(units('defaultKeepFinishedMs', options.defaultKeepFinishedMs, 1))),
     });
-    return decodeScheduleReceipt(await ask(this.#engine, scheduleDefine, route, $request, options.signal));
+    return decodeScheduleReceipt(this.#engine, await ask(this.#engine, scheduleDefine, route, $request, options.signal));
   }
 
   /**
@@ -387,7 +387,7 @@ export class ScheduleMethods {
     const $request = (): ScheduleDescribeRequest => ({
     });
     return paged(this.#engine, scheduleDescribe, '', $request, options.signal, {
-      items: ($r) => $r.schedules.map((one) => decodeScheduleInfo(one)),
+      items: ($r) => $r.schedules.map((one) => decodeScheduleInfo(this.#engine, one)),
       more: ($r) => $r.next !== undefined,
       next: ($r) => $r.next,
       cursor: 'after',

@@ -39,8 +39,8 @@ export interface StreamLocation {
 }
 
 /** @internal */
-export function decodeStreamLocation($r: Wire_StreamLocateReply): StreamLocation {
-  return stringifiable({
+export function decodeStreamLocation($engine: Engine, $r: Wire_StreamLocateReply): StreamLocation {
+  return stringifiable($engine, {
     position: $r.position,
     dataId: $r.dataId,
   });
@@ -118,8 +118,8 @@ export interface StreamConsumerInfo {
 }
 
 /** @internal */
-export function decodeStreamConsumerInfo($r: Wire_StreamConsumerInfoReply): StreamConsumerInfo {
-  return stringifiable({
+export function decodeStreamConsumerInfo($engine: Engine, $r: Wire_StreamConsumerInfoReply): StreamConsumerInfo {
+  return stringifiable($engine, {
     selector: $r.selector,
     order: decodeWord($r.order, numbersOfStreamConsumerOrder),
     types: $r.types,
@@ -147,8 +147,8 @@ export interface StreamRetention {
 }
 
 /** @internal */
-export function decodeStreamRetention($r: Wire_StreamSetRetentionReply): StreamRetention {
-  return stringifiable({
+export function decodeStreamRetention($engine: Engine, $r: Wire_StreamSetRetentionReply): StreamRetention {
+  return stringifiable($engine, {
     maxAgeMs: Number($r.maxAge) * 1000,
     maxBytes: $r.maxBytes,
   });
@@ -333,7 +333,7 @@ export class StreamMethods {
       selector: selector,
       since: options.since === undefined ? undefined : encodeInstant('since', options.since),
     });
-    return decodeStreamLocation(await ask(this.#engine, streamLocate, selector, $request, options.signal));
+    return decodeStreamLocation(this.#engine, await ask(this.#engine, streamLocate, selector, $request, options.signal));
   }
 
   /**
@@ -434,7 +434,7 @@ export class StreamMethods {
     const $request = (): StreamConsumerInfoRequest => ({
       queue: queue,
     });
-    return decodeStreamConsumerInfo(await ask(this.#engine, streamConsumerInfo, '', $request, options.signal));
+    return decodeStreamConsumerInfo(this.#engine, await ask(this.#engine, streamConsumerInfo, '', $request, options.signal));
   }
 
   /**
@@ -453,7 +453,7 @@ export class StreamMethods {
       maxAge: options.maxAgeMs === undefined ? undefined : BigInt(encodeSeconds('maxAgeMs', options.maxAgeMs, streamRetentionAgeSecsMax)),
       maxBytes: options.maxBytes === undefined ? undefined : options.maxBytes,
     });
-    return decodeStreamRetention(await ask(this.#engine, streamSetRetention, route, $request, options.signal));
+    return decodeStreamRetention(this.#engine, await ask(this.#engine, streamSetRetention, route, $request, options.signal));
   }
 
   /**

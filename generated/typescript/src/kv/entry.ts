@@ -32,11 +32,11 @@ export async function entryOf(
   index: number,
   signal: AbortSignal | undefined,
 ): Promise<KvEntry> {
-  return stringifiable({
+  return stringifiable(engine, {
     version,
     value: await bodyOf(engine, route, value, files, signal, index),
     expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined,
-    ...attachmentOf(files, index),
+    ...attachmentOf(engine, files, index),
   });
 }
 

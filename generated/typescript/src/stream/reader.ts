@@ -97,8 +97,13 @@ interface Labels {
 }
 
 /** Reads a record of a selector. The layout of the global scope has the fields of every other. */
-export function recordOf(selector: string, route: string, entry: StreamGlobalEntry & Labels): StreamRecord {
-  return stringifiable({
+export function recordOf(
+  engine: Engine,
+  selector: string,
+  route: string,
+  entry: StreamGlobalEntry & Labels,
+): StreamRecord {
+  return stringifiable(engine, {
     route,
     offset: entry.resourceOffset,
     areaOffset: entry.areaOffset ?? 0n,
@@ -122,7 +127,7 @@ export async function withFiles(
   signal: AbortSignal | undefined,
 ): Promise<StreamRecord> {
   const body = await bodyOf(engine, record.route, record.body, files, signal, index);
-  return stringifiable({ ...record, body, ...attachmentOf(files, index) });
+  return stringifiable(engine, { ...record, body, ...attachmentOf(engine, files, index) });
 }
 
 /** Returns the conditions as the broker takes them, or nothing when there are none. */
@@ -309,7 +314,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     const reply = await engine.operation(fetchPage, selector, send, this.#follow);
     const { next } = reply;
     const end = until !== undefined && until < reply.end ? until : reply.end;
-    const records = reply.records.map((record) => recordOf(selector, record.concreteRoute, record));
+    const records = reply.records.map((record) => recordOf(engine, selector, record.concreteRoute, record));
     const ordered = records.every((record, i) => record.position > (records[i - 1]?.position ?? position));
     if (!ordered || next < (records.at(-1)?.position ?? position) || (next === position && next < end)) {
       throw named('stream.read', selector, violation('the page cursor does not advance'));

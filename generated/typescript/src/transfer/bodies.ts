@@ -137,9 +137,9 @@ export function bodyFileOf(files: Files, index = 0): WireFile | undefined {
 }
 
 /** Returns the property `attachment` of an item, or nothing if the item has none. */
-export function attachmentOf(files: Files, index = 0): { readonly attachment: Attachment } | undefined {
+export function attachmentOf(engine: Engine, files: Files, index = 0): { readonly attachment: Attachment } | undefined {
   const file = files?.find((one) => one.index === index && !one.isBody);
-  return file && { attachment: stringifiable({ id: file.id, size: file.size }) };
+  return file && { attachment: stringifiable(engine, { id: file.id, size: file.size }) };
 }
 
 /** Reads a large body into memory. `heldBytes` were read before, and count for the same limit. */

@@ -86,7 +86,7 @@ export function upload(
 async function store(transfer: Transfer, blocks: Content): Promise<Attachment> {
   const file = await create(transfer, false);
   try {
-    return stringifiable({ id: file.id, size: await fill(transfer, file, blocks) });
+    return stringifiable(transfer.link.engine, { id: file.id, size: await fill(transfer, file, blocks) });
   } catch (error) {
     transfer.link.drop(file.id);
     throw error;

@@ -3,7 +3,7 @@
 // A codec at work for one handle.
 
 import { Deferred, orAbort } from '../base/clock.js';
-import { stringifiable } from '../base/stringify.js';
+import { type ResultSource, stringifiable } from '../base/stringify.js';
 import type { PayloadError } from '../exports.js';
 import { asPayload, codecOf, type PayloadCodec, type PayloadType, type Place } from './codec.js';
 import { andThen, mapAll } from './flow.js';
@@ -49,11 +49,16 @@ export class Payload<T> {
   }
 
   /** Returns an item of a loop with its value or its error. */
-  async decodeItem<I extends object>(item: I, body: Uint8Array, place: Place): Promise<Omit<I, 'value'> & Decoded<T>> {
+  async decodeItem<I extends object>(
+    source: ResultSource,
+    item: I,
+    body: Uint8Array,
+    place: Place,
+  ): Promise<Omit<I, 'value'> & Decoded<T>> {
     try {
-      return stringifiable({ ...item, value: await this.decode(body, place), error: undefined });
+      return stringifiable(source, { ...item, value: await this.decode(body, place), error: undefined });
     } catch (error) {
-      const failed = stringifiable({ ...item, error: error as PayloadError });
+      const failed = stringifiable(source, { ...item, error: error as PayloadError });
       const get = (): never => {
         throw error;
       };

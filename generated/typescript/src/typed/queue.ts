@@ -57,7 +57,7 @@ export function typedQueue<T, R>(
   result?: PayloadType<R>,
 ): TypedQueue<T, R> {
   const results = result === undefined ? undefined : new Payload(route, result);
-  return new TypedQueue(queue(client), route, new Payload(route, job), results);
+  return new TypedQueue(client, route, new Payload(route, job), results);
 }
 
 /**
@@ -66,15 +66,17 @@ export function typedQueue<T, R>(
  */
 export class TypedQueue<T, R = unknown> {
   readonly route: string;
+  readonly #client: Client;
   readonly #queues: QueueClient;
   readonly #jobs: Payload<T>;
   readonly #results: Payload<R> | undefined;
   #rejectUndecodable = false;
 
   /** @internal */
-  constructor(queues: QueueClient, route: string, jobs: Payload<T>, results: Payload<R> | undefined) {
+  constructor(client: Client, route: string, jobs: Payload<T>, results: Payload<R> | undefined) {
     this.route = route;
-    this.#queues = queues;
+    this.#client = client;
+    this.#queues = queue(client);
     this.#jobs = jobs;
     this.#results = results;
   }
@@ -84,7 +86,7 @@ export class TypedQueue<T, R = unknown> {
    * leaving it to a newer worker.
    */
   withRejectUndecodable(): TypedQueue<T, R> {
-    const copy = new TypedQueue(this.#queues, this.route, this.#jobs, this.#results);
+    const copy = new TypedQueue(this.#client, this.route, this.#jobs, this.#results);
     copy.#rejectUndecodable = true;
     return copy;
   }
@@ -170,7 +172,7 @@ export class TypedQueue<T, R = unknown> {
     const stored = record.state === 'completed' && record.result.length > 0;
     const place = { operation, item: `result of job ${record.id}` };
     const result = stored ? await this.#results?.decode(record.result, place) : undefined;
-    return stringifiable({ ...record, result });
+    return stringifiable(this.#client.engine, { ...record, result });
   }
 
   /** Returns the body of a job, for a commit or an outbox. Set `defaultKeepFinishedMs` there to keep its result. */

@@ -16,7 +16,13 @@ export function toJSON(this: object): object {
 
 const hidden = { value: toJSON, configurable: true, writable: true };
 
+/** The client that a result comes from. */
+export interface ResultSource {
+  /** Its results get no `toJSON`, so that the program's replacer sees each bigint. */
+  readonly keepBigInts: boolean;
+}
+
 /** Gives a plain result the method `toJSON`. It is not enumerable, so comparisons and copies do not see it. */
-export function stringifiable<T extends object>(result: T): T {
-  return Object.defineProperty(result, 'toJSON', hidden);
+export function stringifiable<T extends object>(source: ResultSource, result: T): T {
+  return source.keepBigInts ? result : Object.defineProperty(result, 'toJSON', hidden);
 }

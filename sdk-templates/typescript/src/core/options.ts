@@ -48,6 +48,11 @@ export interface ConnectOptions {
   /** Gives up connecting. It does not end a client that is connected. */
   readonly signal?: AbortSignal;
   readonly hooks?: Hooks;
+  /**
+   * Leaves each `bigint` in this client's results as it is for `JSON.stringify`, so that a replacer sees it. Without a
+   * replacer, `JSON.stringify` then throws. The default is false, which writes a `bigint` as a decimal string.
+   */
+  readonly keepBigInts?: boolean;
 
   /** For one attempt to connect. */
   readonly connectTimeoutMs?: number;
@@ -119,6 +124,7 @@ const limits: Limits = {
 export const connectOptions: readonly (keyof ConnectOptions)[] = [
   ...(Object.keys(limits) as (keyof Limits)[]),
   ...(['token', 'ownerId', 'serviceName', 'waitForBroker', 'signal', 'hooks', 'dial', 'clock', 'random'] as const),
+  'keepBigInts',
 ];
 
 /** Fills in the defaults. */

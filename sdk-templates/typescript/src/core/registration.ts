@@ -5,6 +5,7 @@ import type { Feed } from '../base/operation.js';
 import { retryBackoff } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
 import { decodeRefusal, type SubEnded } from '../gen/session.js';
+import type { Engine } from './engine.js';
 import type { Session } from './session.js';
 
 // biome-ignore lint/suspicious/noExplicitAny: a request goes from a feed to its own operation and is not looked at
@@ -14,7 +15,7 @@ type AnyFeed = Feed<any, any, any>;
 export interface Source<T> {
   readonly feed: AnyFeed;
   /** By the type of a push: returns the id of the registration and the item, or throws. */
-  readonly decoders: Readonly<Record<number, (value: Uint8Array) => readonly [bigint, T]>>;
+  readonly decoders: Readonly<Record<number, (value: Uint8Array, engine: Engine) => readonly [bigint, T]>>;
 }
 
 /** One user of a registration. */
@@ -165,7 +166,7 @@ export class Registrations {
     let id: bigint;
     let item: unknown;
     try {
-      [id, item] = decode(value);
+      [id, item] = decode(value, this.#session.engine);
     } catch (error) {
       const id = idOf(value); // without it every registration of the domain may have missed the push
       for (const hit of [...this.#byId.values()]) {

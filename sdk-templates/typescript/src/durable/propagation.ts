@@ -47,15 +47,16 @@ type FailureOf = (error: unknown) => unknown;
 
 /** Calls a handler between the two calls of the hook `process`, and within the trace context of the hook `extract`. */
 export function handleTraced<T>(
-  { hooks, server }: Engine,
+  engine: Engine,
   name: ProcessInfo['name'],
   { route, headers, id: messageId, attempt }: Handled,
   handler: () => T,
   failureOf?: FailureOf,
 ): T | Promise<T> {
+  const { hooks, server } = engine;
   const done =
     hooks?.process &&
-    callHook(() => hooks.process?.(stringifiable({ name, route, headers, messageId, attempt, server })));
+    callHook(() => hooks.process?.(stringifiable(engine, { name, route, headers, messageId, attempt, server })));
   const within = hooks?.extract && callHook(() => hooks.extract?.(headers));
   const run = typeof within === 'function' ? () => within(handler) as T : handler;
   if (typeof done !== 'function') return run();

@@ -144,6 +144,7 @@ export class HeldKey implements AsyncDisposable {
 
   /** @internal */
   toJSON(): unknown {
+    if (this.#holding.engine.keepBigInts) return this;
     return jsonOf({ route: this.route, version: this.version, state: this.state });
   }
 

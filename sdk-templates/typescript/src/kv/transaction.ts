@@ -127,7 +127,7 @@ export class KvTransaction {
   async attachment(key: Uint8Array | string, options: CallOptions = {}): Promise<Attachment | undefined> {
     const signal = signalOf(options, this.#transaction.session.engine);
     const { files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
-    return attachmentOf(files)?.attachment;
+    return attachmentOf(this.#transaction.session.engine, files)?.attachment;
   }
 
   /** Sets the value of a key. */
@@ -219,7 +219,7 @@ export class KvTransaction {
       for (const [i, pair] of pairs.entries()) {
         if (compare(pair.key, low) < 0) return;
         const value = files === undefined ? pair.value : await this.#value(pair.value, files, i, signal);
-        if (!(await emit({ key: pair.key, value, ...attachmentOf(files, i) }))) return;
+        if (!(await emit({ key: pair.key, value, ...attachmentOf(transaction.session.engine, files, i) }))) return;
       }
       if (!hasMore) return;
       if (pairs.length === 0) throw transaction.rejected(violation('an empty page that is not the last'));

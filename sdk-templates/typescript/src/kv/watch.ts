@@ -102,7 +102,7 @@ export class PrefixWatch {
     try {
       for (const [i, { key, value }] of pairs.entries()) {
         const body = await bodyOf(this.#engine, this.#route, value, files, this.#signal, i);
-        whole.push({ key, value: body, ...attachmentOf(files, i) });
+        whole.push({ key, value: body, ...attachmentOf(this.#engine, files, i) });
       }
       return whole;
     } catch (error) {

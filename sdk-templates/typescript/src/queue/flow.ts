@@ -256,7 +256,7 @@ export function stepJobs(
     return { route, messageId, name };
   };
   return paged(engine, queueStepJobs, route, first, signal, {
-    items: ({ jobs }) => jobs.map((job) => decodeQueueStepJob(job)),
+    items: ({ jobs }) => jobs.map((job) => decodeQueueStepJob(engine, job)),
     more: ({ next }) => next !== undefined,
     next: ({ next }) => next,
     cursor: 'start',

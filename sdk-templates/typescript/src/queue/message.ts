@@ -151,15 +151,15 @@ export class QueueMessage {
     this.group = delivery.group ?? '';
     this.unique = delivery.unique ?? '';
     this.priority = delivery.priority ?? 0;
-    this.attachment = attachmentOf(files, index)?.attachment;
+    this.attachment = attachmentOf(session.engine, files, index)?.attachment;
     this.#bodyFile = bodyFileOf(files, index);
     this.#session = session;
     this.#delivery = delivery;
   }
 
   /** @internal */
-  get toJSON(): () => object {
-    return toJSON;
+  get toJSON(): (() => object) | undefined {
+    return this.#session.engine.keepBigInts ? undefined : toJSON;
   }
 
   /** The message as it came, with its reservation token. @internal */
@@ -421,7 +421,7 @@ export class QueueMessage {
    */
   asParent(name: string): QueueParent {
     if (this.#flow?.ended) throw reservationEnded();
-    return stringifiable({ route: this.route, id: this.id, step: name });
+    return stringifiable(this.#session.engine, { route: this.route, id: this.id, step: name });
   }
 
   /**

@@ -225,7 +225,7 @@ export class Call implements Outgoing {
   async #deliver(inline: Uint8Array, files: Files, signal: AbortSignal): Promise<void> {
     const [engine, route, answer] = [this.#engine, this.#route, this.#answer];
     const file = bodyFileOf(files);
-    const attached = attachmentOf(files);
+    const attached = attachmentOf(engine, files);
     if (attached !== undefined && this.#terms.download === undefined) {
       throw violation('an attachment that the call did not ask for');
     }

@@ -86,7 +86,7 @@ export class Invocation {
         body: file === undefined ? this.#invoke.body : await fetchBody(engine, route, file, signal, { pipe: true }),
         headers: decodeHeaders(headers),
         budgetMs: ext === undefined || unlimited ? undefined : Math.max(ext.budget, 1),
-        ...attachmentOf(files),
+        ...attachmentOf(engine, files),
         send: this.#send.bind(this),
         upload: this.#upload.bind(this),
       } satisfies RpcRequest;

@@ -106,7 +106,7 @@ export class StreamClient extends StreamMethods {
   async last(route: string, options: CallOptions = {}): Promise<StreamRecord | undefined> {
     const signal = signalOf(options, this.#engine);
     const { entry, files, discriminator, headers } = await this.#describe(streamLast, route, signal);
-    const record = entry && recordOf(route, route, { ...entry, discriminator, headers });
+    const record = entry && recordOf(this.#engine, route, route, { ...entry, discriminator, headers });
     return record && (await withFiles(this.#engine, record, files, 0, signal));
   }
 
@@ -115,7 +115,7 @@ export class StreamClient extends StreamMethods {
     const signal = signalOf(options, this.#engine);
     const { metadata } = await this.#describe(streamGetMetadata, route, signal);
     const next = (metadata?.last ?? -1n) + 1n;
-    return stringifiable({
+    return stringifiable(this.#engine, {
       first: metadata?.first ?? next,
       next,
       areaNext: metadata?.areaWatermark ?? 0n,

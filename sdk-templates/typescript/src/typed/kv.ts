@@ -1,5 +1,5 @@
 import { quoteKey } from '../base/logging.js';
-import { stringifiable } from '../base/stringify.js';
+import { type ResultSource, stringifiable } from '../base/stringify.js';
 import type { CallOptions, Client } from '../exports.js';
 import {
   type KvChange,
@@ -35,12 +35,14 @@ export function typedKv<T>(client: Client, route: string, type?: PayloadType<T>)
 /** A keyspace with values of type T. */
 export class TypedKv<T> {
   readonly route: string;
+  readonly #source: ResultSource;
   readonly #kv: KvClient;
   readonly #payload: Payload<T>;
 
   /** @internal */
   constructor(client: Client, route: string, type: PayloadType<T> | undefined) {
     this.route = route;
+    this.#source = client.engine;
     this.#kv = kv(client);
     this.#payload = new Payload(route, type);
   }
@@ -53,7 +55,9 @@ export class TypedKv<T> {
   /** Is `get` with the key's version and expiry. */
   async getEntry(key: Uint8Array | string, options: CallOptions = {}): Promise<TypedEntry<T> | undefined> {
     const entry = await this.#kv.getEntry(this.route, key, options);
-    return entry && stringifiable({ ...entry, value: await this.#payload.decode(entry.value, placeOf('kv.get', key)) });
+    if (entry === undefined) return undefined;
+    const value = await this.#payload.decode(entry.value, placeOf('kv.get', key));
+    return stringifiable(this.#source, { ...entry, value });
   }
 
   /** Sets the value of a key, and returns its new version. */
@@ -72,7 +76,7 @@ export class TypedKv<T> {
   /** Yields the keys in order, as they were at one moment. A pair whose value does not decode has an `error`. */
   scan(options: ScanOptions = {}): AsyncIterableIterator<TypedPair<T>> {
     return mapItems(this.#kv.scan(this.route, options), (pair) =>
-      this.#payload.decodeItem(pair, pair.value, placeOf('kv.view', pair.key)),
+      this.#payload.decodeItem(this.#source, pair, pair.value, placeOf('kv.view', pair.key)),
     );
   }
 
@@ -86,7 +90,7 @@ export class TypedKv<T> {
   async #changeOf(change: KvChange): Promise<TypedChange<T>> {
     if (change.deleted) return { key: change.key, deleted: true, value: undefined, error: undefined };
     const place = placeOf('kv.subscribe', change.key);
-    return this.#payload.decodeItem({ ...change, deleted: false as const }, change.value, place);
+    return this.#payload.decodeItem(this.#source, { ...change, deleted: false as const }, change.value, place);
   }
 
   /** Returns the bytes of a value, for a commit or a transaction. */

@@ -1,3 +1,4 @@
+import type { ResultSource } from '../base/stringify.js';
 import type { CallOptions, Client, SubscribeOptions } from '../exports.js';
 import { type Notice, type NoticeClient, type NoticeEvent, type NoticeGap, notice } from '../notice.js';
 import type { PayloadType } from './codec.js';
@@ -23,12 +24,14 @@ export function typedNotice<T>(client: Client, route: string, type?: PayloadType
 /** A route with notices of type T. */
 export class TypedNotice<T> {
   readonly route: string;
+  readonly #source: ResultSource;
   readonly #notices: NoticeClient;
   readonly #payload: Payload<T>;
 
   /** @internal */
   constructor(client: Client, route: string, type: PayloadType<T> | undefined) {
     this.route = route;
+    this.#source = client.engine;
     this.#notices = notice(client);
     this.#payload = new Payload(route, type);
   }
@@ -45,7 +48,8 @@ export class TypedNotice<T> {
     const subscription = await this.#notices.subscribe(this.route, options);
     const decode = async (event: NoticeEvent): Promise<TypedNoticeEvent<T>> => {
       if (event.kind === 'gap') return event;
-      return this.#payload.decodeItem(event, event.body, { operation: 'notice.subscribe', route: event.route });
+      const place = { operation: 'notice.subscribe', route: event.route };
+      return this.#payload.decodeItem(this.#source, event, event.body, place);
     };
     const close = (): Promise<void> => subscription.close();
     return { ...mapItems(subscription, decode), pattern: this.route, close, [Symbol.asyncDispose]: close };

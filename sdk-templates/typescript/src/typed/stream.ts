@@ -28,20 +28,22 @@ export interface TypedReader<T> extends AsyncIterable<TypedRecord<T>>, Pick<Stre
 
 /** Returns the handle of a log whose records have a type. A handle that only reads may have a selector as its route. */
 export function typedStream<T>(client: Client, route: string, type?: PayloadType<T>): TypedStream<T> {
-  return new TypedStream(stream(client), route, new Payload(route, type));
+  return new TypedStream(client, route, new Payload(route, type));
 }
 
 /** A log with records of type T. */
 export class TypedStream<T> {
   readonly route: string;
+  readonly #client: Client;
   readonly #streams: StreamClient;
   readonly #payload: Payload<T>;
   #rejectUndecodable = false;
 
   /** @internal */
-  constructor(streams: StreamClient, route: string, payload: Payload<T>) {
+  constructor(client: Client, route: string, payload: Payload<T>) {
     this.route = route;
-    this.#streams = streams;
+    this.#client = client;
+    this.#streams = stream(client);
     this.#payload = payload;
   }
 
@@ -50,7 +52,7 @@ export class TypedStream<T> {
    * of leaving it to a newer worker.
    */
   withRejectUndecodable(): TypedStream<T> {
-    const copy = new TypedStream(this.#streams, this.route, this.#payload);
+    const copy = new TypedStream(this.#client, this.route, this.#payload);
     copy.#rejectUndecodable = true;
     return copy;
   }
@@ -75,7 +77,7 @@ export class TypedStream<T> {
   #decoding(reader: StreamReader): TypedReader<T> {
     const decode = (record: StreamRecord): Promise<TypedRecord<T>> => {
       const place = { operation: 'stream.read', route: record.route, item: `offset ${record.offset}` };
-      return this.#payload.decodeItem(record, record.body, place);
+      return this.#payload.decodeItem(this.#client.engine, record, record.body, place);
     };
     return {
       get position() {
