@@ -80,7 +80,7 @@ func (i *instrumentation) start(
 	attributes, began := labelsOf(op, nil), time.Now()
 	if route := strings.ToValidUTF8(op.Route, "\uFFFD"); route != "" {
 		attributes = append(attributes, attribute.String(fitz.AttributeDestination, route))
-		if rule.RouteInName {
+		if rule.RouteInName && !i.omitRouteInSpanNames {
 			name += " " + route
 		}
 	}

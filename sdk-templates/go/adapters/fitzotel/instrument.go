@@ -29,6 +29,8 @@ type config struct {
 	tracers    trace.TracerProvider
 	meters     metric.MeterProvider
 	propagator propagation.TextMapPropagator
+
+	omitRouteInSpanNames bool
 }
 
 // WithTracerProvider replaces the global tracer provider.
@@ -42,6 +44,10 @@ func WithMeterProvider(p metric.MeterProvider) Option { return func(c *config) {
 func WithPropagator(p propagation.TextMapPropagator) Option {
 	return func(c *config) { c.propagator = p }
 }
+
+// WithOmitRouteInSpanNames leaves the route out of every span's name, so that "fitz.queue.send queue://acme/jobs/mail"
+// becomes "fitz.queue.send". The route stays an attribute of the span.
+func WithOmitRouteInSpanNames() Option { return func(c *config) { c.omitRouteInSpanNames = true } }
 
 // Instrument returns the option of fitz.Connect that records spans and metrics. The global providers may be set before
 // or after it. The program's own fitz.WithHooks and the client's logs work as they do without it.

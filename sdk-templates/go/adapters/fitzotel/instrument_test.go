@@ -336,3 +336,23 @@ func TestFailingHandlerIsStillLogged(t *testing.T) {
 		t.Errorf("logged %q", &logged)
 	}
 }
+
+func TestSpanNamesCanLeaveOutTheRoute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRecorder()
+		client := fitztest.Start(t).Connect(r.instrument(fitzotel.WithOmitRouteInSpanNames()))
+		consume(t, client, func(context.Context, *fitz.QueueMessage) error { return nil })
+		send(t.Context(), t, client)
+		synctest.Wait()
+		var names []string
+		for _, span := range r.spans.Ended() {
+			names = append(names, span.Name())
+			if !slices.Contains(span.Attributes(), attribute.String(fitz.AttributeDestination, orders)) {
+				t.Errorf("%s lacks the route: %v", span.Name(), span.Attributes())
+			}
+		}
+		if slices.Sort(names); !slices.Equal(names, []string{"fitz.queue.process", "fitz.queue.send"}) {
+			t.Errorf("the spans are %q", names)
+		}
+	})
+}
