@@ -26,6 +26,10 @@ type tenure struct {
 	life   context.Context // ends with the tenure; its cause is how
 	end    context.CancelCauseFunc
 
+	// signal is the life that the program sees. A shutdown ends it first, and renews until the work has ended (L-108).
+	signal     context.Context
+	signalLoss context.CancelCauseFunc
+
 	mu       sync.Mutex
 	ttl      time.Duration
 	failures int // of renewals in a row
@@ -40,12 +44,18 @@ type keeper interface {
 	look()
 	// keep makes one automatic renewal, which schedules the next one.
 	keep()
+	// lostToClose returns the loss that the program sees when its client shuts down.
+	lostToClose() error
+	// releaseToClose ends the tenure with that loss and begins its release. It returns a function that waits for the
+	// broker's answer, or nil if the tenure had ended.
+	releaseToClose() (await func())
 }
 
 // init prepares a tenure, which begins with the first call of renewed.
 func (t *tenure) init(c *engine, k keeper) {
 	t.engine, t.keeper = c, k
 	t.life, t.end = context.WithCancelCause(context.Background())
+	t.signal, t.signalLoss = context.WithCancelCause(t.life)
 }
 
 // renewed sets the times after a request of that instant has succeeded. The lock is held.
@@ -115,6 +125,7 @@ func (t *tenure) finish(how error) bool {
 	if t.life.Err() != nil {
 		return false
 	}
+	t.signalLoss(how)
 	t.end(how)
 	stopTimer(t.expiry)
 	stopTimer(t.renewal)
@@ -139,13 +150,19 @@ func (t *tenure) wallDeadline() time.Time {
 // done returns the channel that is closed at the end, after looking at the clock.
 func (t *tenure) done() <-chan struct{} {
 	t.keeper.look()
-	return t.life.Done()
+	return t.signal.Done()
 }
 
-// cause returns how the tenure has ended, or nil, after looking at the clock.
+// cause returns how the tenure has ended for the program, or nil, after looking at the clock.
 func (t *tenure) cause() error {
 	t.keeper.look()
-	return context.Cause(t.life)
+	return context.Cause(t.signal)
+}
+
+// hasEnded reports whether the tenure is no longer renewed, after looking at the clock.
+func (t *tenure) hasEnded() bool {
+	t.keeper.look()
+	return t.life.Err() != nil
 }
 
 func (t *tenure) state() LeaseState {
@@ -161,7 +178,7 @@ func (t *tenure) state() LeaseState {
 // within returns a context that ends with parent or with the tenure.
 func (t *tenure) within(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
-	stop := context.AfterFunc(t.life, func() { cancel(context.Cause(t.life)) })
+	stop := context.AfterFunc(t.signal, func() { cancel(context.Cause(t.signal)) })
 	if over := t.cause(); over != nil {
 		cancel(over) // before returning, which AfterFunc does not wait for
 	}

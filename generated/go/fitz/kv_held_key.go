@@ -60,7 +60,7 @@ func (h *HeldKey) look() {
 func (h *HeldKey) keep() {
 	c := h.engine
 	s := c.live()
-	if h.cause() != nil || s == nil { // the next session renews at once
+	if h.hasEnded() || s == nil { // the next session renews at once
 		return
 	}
 	sent := c.clock.Now()
@@ -87,14 +87,32 @@ func (h *HeldKey) keep() {
 	}
 }
 
-// lose ends the hold with kv.hold_lost, and returns false if it had ended. cause may be nil.
-func (h *HeldKey) lose(why string, cause error) bool {
+// closedClient is why a client that shuts down loses its keys.
+const closedClient = "the client was closed"
+
+func (h *HeldKey) lostToClose() error { return h.lost(closedClient, errClosed) }
+
+func (h *HeldKey) releaseToClose() (await func()) {
+	if !h.lose(closedClient, errClosed) {
+		return nil
+	}
+	h.claim.releaseInBackground()
+	return func() { <-h.claim.over }
+}
+
+// lost returns kv.hold_lost with a reason. cause may be nil.
+func (h *HeldKey) lost(why string, cause error) error {
 	if cause != nil && cause != errClosed {
 		why += ": " + meaningOf(cause).Text
 	}
 	e := h.claim.lost(why)
 	e.Err, e.fromBroker = cause, CodeOf(cause) == sdk.CodeKVHoldLost
-	how := in(sdk.KVHoldOperation.Name, h.Route(), e)
+	return in(sdk.KVHoldOperation.Name, h.Route(), e)
+}
+
+// lose ends the hold with kv.hold_lost, and returns false if it had ended. cause may be nil.
+func (h *HeldKey) lose(why string, cause error) bool {
+	how := h.lost(why, cause)
 	if !h.finish(how) {
 		return false
 	}
@@ -132,15 +150,20 @@ func (h *HeldKey) Err() error { return h.cause() }
 func (h *HeldKey) State() LeaseState { return h.state() }
 
 // Context returns a context that ends with parent or with the hold. Its cause is then that of parent or Err.
+//
+// Call the cancel function when the work under the key has ended. Client.Drain and Client.Close cancel the context, and
+// keep the key until that call or until their time is up, so that the next holder does not start meanwhile.
 func (h *HeldKey) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	return h.within(parent)
+	ctx, end, _ := h.scope(parent, h.Route(), "")
+	return ctx, end
 }
 
 // SetValue changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of Put. It
 // fails with kv.hold_lost if the key was lost, with handle.stale if it was released, and with conn.unsupported if the
 // broker lacks the capability kv_updates.
 func (h *HeldKey) SetValue(ctx context.Context, value []byte) error {
-	if err := h.cause(); err == ErrReleased {
+	h.look()
+	if err := context.Cause(h.life); err == ErrReleased {
 		return in(sdk.OpKVPut, h.Route(), local(sdk.CodeHandleStale, "the held key was released", nil))
 	} else if err != nil {
 		return err

@@ -184,8 +184,18 @@ func (h *held) newRelease() *release {
 	return &release{session: h.session, key: h.key, token: h.token, leavesKey: true}
 }
 
-// releaseAll releases what the session holds because the client is closed. It waits for the answers at most for that
-// time, and no longer than the leases would last.
+func (h *held) lostToClose() error { return h.lost(sdk.LeaseLostClientClosed, errClosed) }
+
+func (h *held) releaseToClose() (await func()) {
+	if !h.over(h.lostToClose()) {
+		return nil
+	}
+	answered := h.newRelease().start()
+	return func() { <-answered }
+}
+
+// releaseAll releases the session's leases that protect no running work, because the client is closed. It waits for the
+// answers at most for that time, and no longer than the leases would last.
 func (s *session) releaseAll(most time.Duration) {
 	s.mu.Lock()
 	leases := slices.Collect(maps.Keys(s.leases()))
@@ -193,7 +203,7 @@ func (s *session) releaseAll(most time.Duration) {
 	var released []<-chan error
 	left := time.Duration(0)
 	for _, h := range leases {
-		if h.over(h.lost(sdk.LeaseLostClientClosed, errClosed)) {
+		if !s.engine.holders().protects(&h.tenure) && h.over(h.lostToClose()) {
 			released = append(released, h.newRelease().start())
 			h.mu.Lock()
 			left = max(left, h.deadline-s.engine.clock.Now())
@@ -248,8 +258,12 @@ func (x *Lease) Err() error { return x.cause() }
 func (x *Lease) State() LeaseState { return x.state() }
 
 // Context returns a context that ends with parent or with the lease. Its cause is then that of parent or Err.
+//
+// Call the cancel function when the work under the lease has ended. Until then, Client.Drain and Client.Close treat that
+// work like the function of LeaseClient.Run: they cancel the context, and wait before they release the lease.
 func (x *Lease) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	return x.within(parent)
+	ctx, end, _ := x.scope(parent, x.Route(), "")
+	return ctx, end
 }
 
 // Extend replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not
@@ -263,7 +277,7 @@ func (x *Lease) Extend(ctx context.Context, ttl time.Duration) (err error) {
 	if err := x.Err(); err != nil {
 		return err
 	}
-	working, cancel := x.Context(ctx)
+	working, cancel := x.within(ctx)
 	defer cancel()
 	err = x.renew(working, ttl)
 	if over := x.Err(); over != nil {

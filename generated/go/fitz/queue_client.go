@@ -5,6 +5,7 @@ package fitz
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -20,12 +21,13 @@ type QueueClient struct {
 	consumers *consumerSet
 	outboxes  *outboxSet
 	stale     *staleMessages // a pointer, so that the struct stays comparable
+	received  *atomic.Bool   // Receive was called
 }
 
 func newQueueClient(base baseService) *QueueClient {
 	return &QueueClient{
 		baseService: base, consumers: newConsumerSet(base.engine), outboxes: &outboxSet{engine: base.engine},
-		stale: new(staleMessages),
+		stale: new(staleMessages), received: new(atomic.Bool),
 	}
 }
 
@@ -54,7 +56,8 @@ func (o *ReceiveOptions) complete() ReceiveOptions {
 }
 
 // Receive reserves the oldest messages of the queues that match a selector. It returns none when the wait is over.
-// The caller settles each message, and extends it when the work takes longer; Consume does both.
+// The caller settles each message, and extends it when the work takes longer; Consume does both. Closing the
+// client frees the messages that have no outcome yet.
 //
 // Large bodies are fetched before Receive returns, and it returns fewer messages once they add up to 64 MiB. If one
 // cannot be fetched, Receive fails, that message uses an attempt, and the others are released.
@@ -63,6 +66,7 @@ func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOp
 	if _, err := t.request(); err != nil {
 		return nil, err
 	}
+	q.received.Store(true)
 	for {
 		s, err := q.engine.ready(ctx, 0, 0)
 		if err != nil {

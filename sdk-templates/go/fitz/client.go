@@ -69,6 +69,7 @@ func newClient(e *engine) *Client {
 	}
 	services := []service{
 		c.lease, c.notice, c.rpc, c.kv, c.stream, c.schedule, c.queues, &unsynced{baseService: base}, &link{baseService: base},
+		newHolders(base),
 	}
 	e.setServices(append(services, generatedClients(base)...)...)
 	e.leave, e.barrier = c.leave, noticeBarrier

@@ -63,13 +63,16 @@ func (set *claimSet) all() map[*claim]*HeldKey {
 	return maps.Clone(set.claims)
 }
 
-// releaseAll ends every claim because the client closes. It returns a channel for each, which is closed when the broker
-// has answered.
+// releaseAll ends every claim that protects no running work, because the client closes. It returns a channel for each,
+// which is closed when the broker has answered.
 func (set *claimSet) releaseAll() (released []<-chan struct{}) {
 	set.close() // a Hold that waits releases its own claim
 	for cl, held := range set.all() {
-		if held != nil && held.lose("the client was closed", errClosed) {
-			cl.releaseInBackground()
+		if held != nil {
+			if held.engine.holders().protects(&held.tenure) {
+				continue
+			}
+			held.releaseToClose()
 		}
 		released = append(released, cl.over)
 	}

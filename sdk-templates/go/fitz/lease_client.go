@@ -79,16 +79,25 @@ func (l *LeaseClient) TryAcquire(
 // Run acquires the lease, calls fn with a context that ends when the lease does, and releases the lease when fn has
 // returned. It returns the error of fn, unless that only says that the context has ended because the lease was lost;
 // then, and when fn has none, it returns *LeaseLost if the lease was lost (L-105, L-106).
+//
+// Client.Drain and Client.Close cancel fn with that loss, and keep renewing until it has returned or their time is up.
+// From then on, Run fails with conn.closed and does not call fn.
 func (l *LeaseClient) Run(
 	ctx context.Context, route string, ttl time.Duration, o *AcquireOptions, fn func(context.Context, *Lease) error,
 ) error {
+	if l.engine.holders().isStopping() {
+		return in(sdk.OpLeaseAcquire, route, errClosed)
+	}
 	lease, err := l.Acquire(ctx, route, ttl, o)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = lease.Release(context.WithoutCancel(ctx)) }() // also when fn panics; a failure is an event
-	working, cancel := lease.Context(ctx)
-	defer cancel()
+	working, end, began := lease.scope(ctx, route, goroutineID())
+	defer end()
+	if !began {
+		return in(sdk.OpLeaseAcquire, route, errClosed)
+	}
 	err = fn(working, lease)
 	over := lease.Err()
 	if over == nil || over == ErrReleased {

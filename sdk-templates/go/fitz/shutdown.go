@@ -2,6 +2,7 @@ package fitz
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -39,11 +40,17 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 	return reason
 }
 
-// Drain closes the client in order: its workers, consumers and outboxes are drained; then nothing new begins, which
-// fails with conn.closed; what is running is waited for, transactions and transfers too, but no waiting acquire, hold
-// or receive, no watch and no follower; then comes Close. When ctx ends first, its error is returned, and Close gives up
-// what is still running. Stats counts the messages that outboxes have abandoned.
+// Drain closes the client in order: its workers and consumers are drained; the work under leases and held keys is
+// cancelled and waited for; its outboxes are drained; then nothing new begins, which fails with conn.closed; what is
+// running is waited for, transactions and transfers too, but no waiting acquire, hold or receive, no watch and no
+// follower; then comes Close. When ctx ends first, its error is returned, and Close gives up what is still running.
+// Stats counts the messages that outboxes have abandoned.
+//
+// The work under a lease or a held key is the function of LeaseClient.Run, or what uses a handle's Context. It can still
+// use the client, and has until the deadline of ctx to end, or a quarter of the close timeout if ctx has none. Work that
+// calls Drain with its own context is not waited for.
 func (c *Client) Drain(ctx context.Context) error {
+	c.holders().exemptCaller(ctx)
 	consumers := c.queues.consumers.all()
 	for _, k := range consumers {
 		k.stop(errClosed)
@@ -52,6 +59,7 @@ func (c *Client) Drain(ctx context.Context) error {
 	for _, k := range consumers {
 		_ = k.Wait(ctx) // the end of ctx is reported below
 	}
+	c.drainHolders(ctx) // before the outboxes, which may take their last writes
 	c.queues.outboxes.drain(ctx)
 	s := c.refuse()
 	c.lease.closeObservers()
@@ -68,14 +76,36 @@ func (c *Client) Drain(ctx context.Context) error {
 	case err := <-closed:
 		return err
 	case <-ctx.Done():
-		return ctx.Err()
+	}
+	if errors.Is(context.Cause(ctx), errClosed) { // the close has ended the caller's own lease or key
+		return <-closed
+	}
+	return ctx.Err()
+}
+
+// drainHolders cancels the work under leases and held keys, and waits for it. If ctx ends first, that is left to Close.
+func (c *Client) drainHolders(ctx context.Context) {
+	holders, patience := c.holders(), ctx
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		patience, cancel = withTimeout(ctx, c.clock, c.options.limits.CloseTimeout/4, errLate)
+		defer cancel()
+	}
+	holders.stop()
+	holders.awaitWork(patience.Done())
+	if ctx.Err() == nil {
+		holders.abandon(false)
 	}
 }
 
-// Close releases the client's leases, held keys and the messages of its consumers, flushes its outboxes if it is
-// connected, ends its subscriptions and its session, and waits for its goroutines, all within the close timeout.
-// Messages that remain in an outbox are logged. It is idempotent; running calls fail with conn.closed.
+// Close releases the client's leases, held keys and reserved messages, flushes its outboxes if it is connected, ends its
+// subscriptions and its session, and waits for its goroutines, all within the close timeout. Messages that remain in an
+// outbox are logged. It is idempotent; running calls fail with conn.closed.
+//
+// It first cancels queue handlers and the work under leases and held keys (see Drain), and gives them a quarter of the
+// close timeout to end. It does not wait for a function of LeaseClient.Run that calls it from its own goroutine.
 func (c *Client) Close() error {
+	c.holders().exemptCaller(context.Background())
 	c.closing.Do(func() { go c.close() })
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
 	defer stop()
@@ -88,19 +118,23 @@ func (c *Client) Close() error {
 }
 
 // close ends everything. A broker that does not answer gets half of the close timeout for releases, outboxes
-// and notices.
+// and notices, and another eighth for CLOSING.
 func (c *Client) close() {
 	c.queues.consumers.setUnhealthy(errClosed)
 	s := c.refuse()
 	c.lease.closeObservers()
 	s.closeWorkers()
 	late, stop := after(c.clock, c.options.limits.CloseTimeout/2)
+	latest, stopLatest := after(c.clock, c.options.limits.CloseTimeout/2+c.options.limits.CloseTimeout/8)
 	consumers := c.queues.consumers.all()
 	for _, k := range consumers {
 		k.closeWithClient()
 	}
+	holdersEnded := c.closeHolders()
 	awaited := c.kv.claims.releaseAll()
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
+	<-holdersEnded
+	c.holders().awaitReleases(s, late)
 	for _, k := range consumers {
 		awaited = append(awaited, k.done)
 	}
@@ -113,6 +147,23 @@ func (c *Client) close() {
 	}
 	s.shutWindow(late)
 	c.queues.outboxes.flush(s, late)
+	c.queues.announceClosing(latest)
 	stop()
+	stopLatest()
 	c.terminate()
+}
+
+// closeHolders cancels the work under leases and held keys. The channel is closed when that has ended or has used up the
+// time of a cancelled handler, and the last releases have begun.
+func (c *Client) closeHolders() <-chan struct{} {
+	holders, ended := c.holders(), make(chan struct{})
+	late, stop := after(c.clock, c.options.limits.CloseTimeout/4)
+	holders.stop()
+	go func() {
+		defer close(ended)
+		defer stop()
+		holders.awaitWork(late)
+		holders.abandon(true)
+	}()
+	return ended
 }

@@ -12,15 +12,15 @@ import (
 // slowDrain is how long RunUntilSignal drains before it logs what it waits for.
 const slowDrain = 5 * time.Second
 
-// RunUntilSignal lets the client's consumers, RPC workers and outboxes run until the process gets SIGTERM or Ctrl-C, or
-// ctx ends. It then drains the client, which lets running handlers finish, and returns nil. A second signal closes the
-// client at once. It logs a warning if no consumer or RPC worker is running when it is called.
+// RunUntilSignal lets the client's consumers, RPC workers and outboxes run until the process gets SIGTERM, Ctrl-C or, on
+// Windows, Ctrl-Break, or until ctx ends. It then drains the client, which lets running handlers finish, and returns nil.
+// A second signal closes the client at once. It logs a warning if no consumer or RPC worker is running when it is called.
 //
 // If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error. When it
 // returns, the client is closed and the signals have their previous effect.
 func (c *Client) RunUntilSignal(ctx context.Context) error {
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM) // Go reports Ctrl-Break as os.Interrupt
 	defer signal.Stop(signals)
 	received, healthy := 0, c.queues.consumers.healthy
 	if !c.serving() && healthy.Err() == nil {

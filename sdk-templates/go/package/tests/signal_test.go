@@ -25,9 +25,9 @@ func (a awaited) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// the first signal lets a job finish, and a second one releases it.
+// the first signal lets a job finish, and a second one releases it. On Windows, Go reports Ctrl-Break as SIGINT.
 func TestSignalsDrainAndThenClose(t *testing.T) {
-	for _, twice := range []bool{false, true} {
+	for _, signals := range [][]syscall.Signal{{syscall.SIGTERM}, {syscall.SIGINT}, {syscall.SIGTERM, syscall.SIGINT}} {
 		broker := fitztest.Start(t)
 		c, network := connect(t, broker, discardLog, fitz.WithClock(fitztest.NewClock())), broker.Network()
 		sendJobs(t, c.Queue(), 1)
@@ -46,12 +46,12 @@ func TestSignalsDrainAndThenClose(t *testing.T) {
 		<-listening
 		<-started
 		must(t, network.Await(t.Context(), fitztest.ToBroker, wire.TypeQueueTake, 2))
-		must(t, syscall.Kill(os.Getpid(), syscall.SIGTERM))
+		must(t, syscall.Kill(os.Getpid(), signals[0]))
 		must(t, network.Await(t.Context(), fitztest.ToBroker, wire.TypeCancel, 1)) // the drain has begun
 		left := 0
-		if twice {
+		if len(signals) > 1 {
 			left = 1
-			must(t, syscall.Kill(os.Getpid(), syscall.SIGINT))
+			must(t, syscall.Kill(os.Getpid(), signals[1]))
 		} else {
 			close(finish)
 		}
