@@ -11,7 +11,10 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-const heldKeyLost = "held key was lost"
+const (
+	heldKeyLost      = "held key was lost"
+	stepAfterFailure = "step begins after another failed; a retry runs the failed step again, so return its failure as a value"
+)
 
 // alertRecords describes the log records of alerts: events that are logged even if the program has set no logger.
 var alertRecords = map[string]struct {
@@ -24,6 +27,8 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueStuck:              {slog.LevelError, "queue consumer is stuck: every handler is overdue"},
 	sdk.EventQueueConsumerFailed:     {slog.LevelError, "queue consumer stopped"},
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
+	sdk.EventQueueStepRepeated:       {slog.LevelWarn, "step name is used twice; the second use returns the first result"},
+	sdk.EventQueueStepAfterFailure:   {slog.LevelWarn, stepAfterFailure},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
 	sdk.EventKVKeyPermanent:          {slog.LevelWarn, "key is permanent: nobody can hold it until it is deleted"},

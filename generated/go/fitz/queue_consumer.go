@@ -99,9 +99,10 @@ type QueueConsumer struct {
 	outcomes
 	watchdog
 	logged    logLimiter
-	failure   error   // that has stopped the consumer
-	timers    []Timer // that limit the end of the consumer
-	abandoned bool    // handlers are no longer waited for
+	warned    []string // names of the events that are emitted only once
+	failure   error    // that has stopped the consumer
+	timers    []Timer  // that limit the end of the consumer
+	abandoned bool     // handlers are no longer waited for
 	ended     bool
 }
 

@@ -41,8 +41,11 @@ type job struct {
 	decided  bool // it has an outcome
 	imposed  bool // that outcome was sent for a stuck handler, whose success still counts
 
-	suspended bool // AWAIT has ended its reservation, so the handler's result means nothing
+	suspended bool           // AWAIT has ended its reservation, so the handler's result means nothing
+	waits     []*pendingWait // in flight
 
+	stepInterruptions
+	stepHistory
 	jobRenewal
 	deadline time.Duration // when the handler is cancelled, unless a KEEP succeeds
 }
@@ -129,6 +132,9 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 			cause := recover()
 			err, exits = &crash{cause, string(debug.Stack())}, cause == nil // nil after runtime.Goexit
 		}
+		if j.awaiting.Load() > 0 {
+			k.failCancelledWaits(j)
+		}
 		if processed != nil {
 			processed(k.attemptError(j, err))
 		}
@@ -168,17 +174,18 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 }
 
 // attemptError returns what the hooks are told of an attempt: the handler's error, or the timeout if the handler has
-// noticed that and returned nil, which does not complete the job. A suspension is no error.
+// noticed that and returned nil, which does not complete the job. A suspension is no error, and an interrupted step
+// that has fixed the outcome replaces the handler's result.
 func (k *QueueConsumer) attemptError(j *job, err error) error {
-	if j.ctx.Err() == nil {
-		return err
-	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if j.suspended {
 		return nil
 	}
-	if err != nil || !j.watched.noticed.Load() || k.options.CompleteOnReturn {
+	if j.blockedBy != nil {
+		return j.blockedBy.cause
+	}
+	if err != nil || j.ctx.Err() == nil || !j.watched.noticed.Load() || k.options.CompleteOnReturn {
 		return err
 	}
 	if handlerDecided := j.decided && !j.imposed; j.timedOut && !handlerDecided {
@@ -210,12 +217,14 @@ func (k *QueueConsumer) finish(j *job, err error, reason string) {
 	}
 	_, crashed := err.(*crash)
 	cancelled := j.ctx.Err() != nil
-	if err != nil && (!cancelled || crashed) && !j.suspended {
+	if err != nil && (!cancelled || crashed) && !j.suspended && j.blockedBy == nil {
 		k.reportFailure(j, err)
 	}
 	switch {
 	case j.unstarted:
 		k.decide(j, j.unstartedRelease())
+	case j.blockedBy != nil:
+		k.settleCancelled(j)
 	case err == nil && j.awaiting.Load() > 0: // the job may be suspended, so it must not be completed
 		j.cancel(errWaitInFlight)
 		k.settleCancelled(j)
@@ -252,10 +261,14 @@ func (j *job) failedToFetch(err error) bool {
 	return j.fetchesBody && !crashed
 }
 
-// settleCancelled settles the message of a cancelled handler that has failed or is stuck, unless it has an outcome.
-// The lock is held.
+// settleCancelled settles the message of a cancelled handler that has failed or is stuck, or of one that an
+// interrupted step has blocked, unless it has an outcome. The lock is held.
 func (k *QueueConsumer) settleCancelled(j *job) {
 	if j.decided {
+		return
+	}
+	if j.blockedBy != nil {
+		k.snoozeBlocked(j)
 		return
 	}
 	if j.timedOut {

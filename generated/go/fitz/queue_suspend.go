@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -30,7 +31,8 @@ var errWaitInFlight = errors.New("the handler returned before its Wait or Sleep"
 //
 // Wait also fails with job.suspended if the reservation has ended, with handle.stale if the delivery already has an
 // outcome, and with conn.unsupported if the broker lacks the capability flows. After an error whose outcome is unknown,
-// the job is released.
+// the job is released. If the handler itself cancels ctx during the call, the attempt fails; use timeout instead.
+// Step describes what follows a transient error.
 func (m *QueueMessage) Wait(ctx context.Context, name string, timeout time.Duration) (value []byte, ok bool, err error) {
 	return m.awaitStep(ctx, name, timeout, timeout != 0)
 }
@@ -42,7 +44,7 @@ func (m *QueueMessage) Sleep(ctx context.Context, name string, duration time.Dur
 	return err
 }
 
-// deliveryForStep returns the message's delivery, unless that has an outcome or the step's name is invalid.
+// deliveryForStep returns the message's delivery, unless the step's name is invalid or the step may not begin.
 func (m *QueueMessage) deliveryForStep(op, name string) (*delivery, error) {
 	d := m.delivery
 	if d == nil {
@@ -52,7 +54,11 @@ func (m *QueueMessage) deliveryForStep(op, name string) (*delivery, error) {
 		return nil, in(op, d.route, invalid(fmt.Errorf(
 			"a step's name must have 1 to %d bytes (queue_step_name_bytes_max), not %d", bounds.QueueStepNameBytesMax, len(name))))
 	}
-	return d, in(op, d.route, d.unlessSettled(func() {}))
+	if err := d.admitStep(name); err != nil {
+		return nil, in(op, d.route, err)
+	}
+	d.noteCall(name)
+	return d, nil
 }
 
 // awaitStep sends AWAIT, and gives the delivery an outcome unless it is certain that the job still runs.
@@ -61,20 +67,25 @@ func (m *QueueMessage) awaitStep(
 ) (value []byte, ok bool, _ error) {
 	op := &sdk.QueueAwaitStepOperation
 	d, err := m.deliveryForStep(op.Name, name)
-	if err = cmp.Or(err, ctx.Err()); err != nil {
+	if err != nil {
 		return nil, false, err
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, false, d.noteInterruption(name, err)
 	}
 	const longest = bounds.QueueRetryDelayMsMax * time.Millisecond
 	if timeout > longest {
 		return nil, false, in(op.Name, d.route, invalid(fmt.Errorf("a wait must be at most %v, not %v", longest, timeout)))
 	}
 	timeout = max(timeout, 0)
-	d.awaiting.Add(1)
-	defer d.awaiting.Add(-1)
+	defer d.trackWait(ctx, name)()
 	if err := d.gate().beginWait(ctx, d.session.engine); err != nil {
-		return nil, false, err
+		return nil, false, cmp.Or(d.noteInterruption(name, ctx.Err()), err)
 	}
 	defer d.gate().endWait()
+	if err := d.admitStep(name); err != nil { // a concurrent wait may have been interrupted meanwhile
+		return nil, false, in(op.Name, d.route, err)
+	}
 	if err := d.beginCommit(); err != nil { // like a commit, it can be why a KEEP is rejected
 		return nil, false, in(op.Name, d.route, err)
 	}
@@ -87,14 +98,62 @@ func (m *QueueMessage) awaitStep(
 	case err == nil && reply.State == wire.QueueAwaitStateSuspended:
 		err = d.suspend(fmt.Sprintf("the job waits for its step %q", name))
 	case err == nil:
+		d.noteResult(name)
 		return reply.Value, reply.State == wire.QueueAwaitStateDone, nil
 	case code == sdk.CodeQueueInflightExpired || code == sdk.CodeQueueMessageNotFound:
 		err = d.suspend(fmt.Sprintf("the reservation had ended before the wait for step %q: %s", name, code))
 		d.postRelease() // a cancelled job holds its group until then
+	case isContext(err) && d.job != nil && d.job.ctx.Err() == nil:
+		d.job.consumer.failCancelledWait(d.job, name)
 	case OutcomeOf(err) != sdk.OutcomeRejected:
 		d.releaseInDoubt(err)
 	}
-	return nil, false, err
+	return nil, false, d.noteInterruption(name, err)
+}
+
+// pendingWait is a call of Wait or Sleep in a handler.
+type pendingWait struct {
+	ctx  context.Context
+	name string
+}
+
+// trackWait counts a wait as in flight until the returned function is called.
+func (d *delivery) trackWait(ctx context.Context, name string) (end func()) {
+	w := &pendingWait{ctx, name}
+	d.inHandler(func(j *job) { j.waits = append(j.waits, w) })
+	d.awaiting.Add(1)
+	return func() {
+		d.awaiting.Add(-1)
+		d.inHandler(func(j *job) {
+			j.waits = slices.DeleteFunc(j.waits, func(other *pendingWait) bool { return other == w })
+		})
+	}
+}
+
+// failCancelledWaits is failCancelledWait for a handler that has returned before its waits noticed their cancellation.
+func (k *QueueConsumer) failCancelledWaits(j *job) {
+	k.mu.Lock()
+	waits := slices.Clone(j.waits)
+	k.mu.Unlock()
+	for _, w := range waits {
+		if w.ctx.Err() != nil && j.ctx.Err() == nil {
+			k.failCancelledWait(j, w.name)
+		}
+	}
+}
+
+// failCancelledWait fails the attempt of a handler that has cancelled its own wait, and cancels the handler. A release
+// would run the job again at once, and forever. If the job is suspended after all, the broker ignores the retry.
+func (k *QueueConsumer) failCancelledWait(j *job, name string) {
+	failure := fmt.Errorf("the handler cancelled its wait for step %q; use the wait's timeout instead", name)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	j.cancel(failure)
+	if !j.decided && j.blockedBy == nil {
+		retry := k.decide(j, j.settlement(wire.QueueOutcomeRetry, failure.Error()))
+		retry.applied = func() { k.reportFailure(j, failure) }
+		notify(k.wake)
+	}
 }
 
 // suspend notes that the broker has ended the reservation, cancels the handler, and returns job.suspended.

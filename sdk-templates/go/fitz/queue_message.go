@@ -198,7 +198,7 @@ func (d *delivery) settleReceived(ctx context.Context, one wire.QueueSettlement)
 // an overdue handler does not count. The consumer's lock is held, if there is a consumer.
 func (d *delivery) hasOutcome() bool {
 	if j := d.job; j != nil {
-		return j.decided && !j.imposed
+		return j.decided && !j.imposed || j.blockedBy != nil
 	}
 	return d.settled.Load() || d.completed.Load()
 }

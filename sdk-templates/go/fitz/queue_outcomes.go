@@ -24,6 +24,7 @@ type outcome struct {
 	resent      bool       // an earlier SETTLE may have applied it
 	unconfirmed bool       // a retry whose work may have finished
 	result      chan error // nil: nothing waits for it
+	applied     func()     // called with the lock unless the broker finds the outcome stale; it may be nil
 }
 
 var errUnsettled error = local(sdk.CodeRequestTimeout, "the consumer ended before the broker confirmed an outcome", nil)
@@ -50,8 +51,9 @@ func (k *QueueConsumer) settleFor(ctx context.Context, j *job, settlement wire.Q
 	completes := settlement.Outcome == wire.QueueOutcomeComplete
 	k.mu.Lock()
 	switch {
-	case j.decided && !(completes && j.imposed):
-		result <- errSettled
+	case j.blockedBy != nil, j.decided && !(completes && j.imposed):
+		k.mu.Unlock()
+		return errSettled // also if ctx has ended
 	case k.ended:
 		result <- errConsumerEnded
 	default:
@@ -190,10 +192,11 @@ func (k *QueueConsumer) confirm(b batch, stale []uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, o := range b {
-		if o.result != nil && !o.resent && slices.Contains(stale, o.settlement.MessageID) {
+		watched := o.result != nil || o.applied != nil
+		if watched && !o.resent && slices.Contains(stale, o.settlement.MessageID) {
 			k.resolve(o, errNotHeld)
-		} else {
-			k.resolve(o, nil)
+		} else if k.resolve(o, nil) && o.applied != nil {
+			o.applied()
 		}
 	}
 }

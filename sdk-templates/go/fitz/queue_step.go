@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -14,8 +15,16 @@ import (
 
 // AsParent returns the option Parent of a send, whose jobs then become this job's step of that name. If the step
 // exists, the send stores nothing, so a handler that runs again sends no job twice. AsParent makes no request.
+//
+// While a step with another name is interrupted (see Step), AsParent cancels the handler's context, so that a send with
+// that context fails.
 func (m *QueueMessage) AsParent(name string) *QueueParent {
 	if d := m.delivery; d != nil {
+		d.inHandler(func(j *job) {
+			if err := j.rejectStep(name); err != nil {
+				j.cancel(err)
+			}
+		})
 		return &QueueParent{Route: d.route, ID: d.id, Step: name}
 	}
 	return &QueueParent{Route: m.Route, ID: m.ID, Step: name}
@@ -31,6 +40,11 @@ func (m *QueueMessage) AsParent(name string) *QueueParent {
 // capability flows, and with config.invalid if the step has jobs or has timed out. A value above 16 KiB
 // (queue_result_bytes_max) is config.invalid too, and a step beyond queue_steps_max is queue.bad_request. If a handler
 // returns one of these two errors, its job becomes a dead letter, because a retry would repeat the work and fail again.
+//
+// In a handler, Step resends the value across any outage until the handler is cancelled. If a request of Step, Wait or
+// Sleep fails with a transient error or because the handler is cancelled, that step is interrupted: it has not failed.
+// Until a call with its name succeeds, calls with other names fail with handle.stale. After such a failure the handler
+// can choose no outcome, and its job is redelivered 5 seconds after it returns, without using an attempt.
 func (m *QueueMessage) Step(
 	ctx context.Context, name string, run func(context.Context) ([]byte, error),
 ) ([]byte, error) {
@@ -43,10 +57,13 @@ func (m *QueueMessage) Step(
 	}
 	gate := d.gate()
 	if err := gate.beginStep(ctx); err != nil {
-		return nil, err
+		return nil, d.noteInterruption(name, err)
 	}
 	defer func() { gate.endStep(err) }()
 	value, err := d.checkpoint(context.WithValue(ctx, insideStep{gate}, true), name, run)
+	if err == nil {
+		d.noteResult(name)
+	}
 	return value, err
 }
 
@@ -74,14 +91,14 @@ func (g *stepGate) endStep(err error) {
 func (d *delivery) checkpoint(
 	ctx context.Context, name string, run func(context.Context) ([]byte, error),
 ) ([]byte, error) {
-	if err := d.unlessSettled(func() {}); err != nil { // a concurrent wait has suspended the job
+	if err := d.admitStep(name); err != nil { // a concurrent wait has suspended the job, or was interrupted
 		return nil, in(sdk.OpQueueSetStep, d.route, err)
 	}
 	queue := serviceOf[*QueueClient](d.session.engine)
 	for step, err := range queue.Steps(ctx, d.route, d.id, &QueueStepsOptions{Name: name}) {
 		switch {
 		case err != nil:
-			return nil, err
+			return nil, d.noteInterruption(name, err)
 		case step.Value != nil:
 			return step.Value, nil
 		case step.TimedOut:
@@ -94,21 +111,36 @@ func (d *delivery) checkpoint(
 	if err != nil {
 		return nil, err
 	}
-	stored, err := queue.SetStep(context.WithoutCancel(ctx), d.route, d.id, name, value, nil)
+	stored, err := d.storeStep(context.WithoutCancel(ctx), name, value)
 	if CodeOf(err) == sdk.CodeQueueBadRequest { // such as too many steps, which no retry repairs
 		d.resultErr.Store(&err)
 	}
 	if stored.TimedOut {
 		return nil, d.invalidStep(name, "has timed out, so it takes no value")
 	}
-	return stored.Value, err
+	return stored.Value, d.noteInterruption(name, err)
+}
+
+// storeStep sends SET_STEP. In a handler it resends that until it is answered or the handler is cancelled, because the
+// step's work is done.
+func (d *delivery) storeStep(ctx context.Context, name string, value []byte) (QueueStepValue, error) {
+	c := d.session.engine
+	for attempt := 0; ; attempt++ {
+		stored, err := serviceOf[*QueueClient](c).SetStep(ctx, d.route, d.id, name, value, nil)
+		unanswered := isSessionLoss(err) || CodeOf(err) == sdk.CodeRequestTimeout
+		if d.job == nil || !unanswered || c.pause(d.job.ctx, c.delay(sdk.DefaultRetryBackoff, attempt)) != nil {
+			return stored, err
+		}
+	}
 }
 
 // runStep calls a step's function, and returns its value if that may be stored.
 func (d *delivery) runStep(ctx context.Context, name string, run func(context.Context) ([]byte, error)) ([]byte, error) {
 	watched := &watchedContext{Context: ctx}
+	d.inHandler(func(j *job) { j.warnOfFailedStep(name) })
 	value, err := run(watched)
 	unencodable, isUnencodable := errors.AsType[sdk.UnencodableValue](err)
+	d.inHandler(func(j *job) { j.noteRun(name, err == nil || isUnencodable) })
 	trusted := d.job != nil && d.job.consumer.options.CompleteOnReturn
 	switch {
 	case err != nil && !isUnencodable:
@@ -125,6 +157,22 @@ func (d *delivery) runStep(ctx context.Context, name string, run func(context.Co
 	}
 	d.resultErr.Store(&err)
 	return nil, err
+}
+
+// warnOfFailedStep warns if a step's function begins after that of another step has failed. The lock is held.
+func (j *job) warnOfFailedStep(name string) {
+	if i := slices.IndexFunc(j.failed, func(other string) bool { return other != name }); i >= 0 {
+		j.warnOnce(sdk.EventQueueStepAfterFailure,
+			fmt.Errorf("job %d begins its step %q after its step %q has failed", j.id, name, j.failed[i]))
+	}
+}
+
+// noteRun records how a step's function has ended. That of a cancelled handler has not failed. The lock is held.
+func (j *job) noteRun(name string, succeeded bool) {
+	j.forgetFailure(name)
+	if !succeeded && j.ctx.Err() == nil {
+		j.failed = append(j.failed, name)
+	}
 }
 
 func (d *delivery) invalidStep(name, why string) error {

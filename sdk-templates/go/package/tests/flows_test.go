@@ -172,11 +172,9 @@ func TestWaitWithAnUnknownOutcomeCannotCompleteTheJob(t *testing.T) {
 	for _, lost := range []fitztest.Direction{fitztest.ToBroker, fitztest.ToClient} {
 		synctest.Test(t, func(t *testing.T) {
 			b := fitztest.Start(t)
-			c := connect(t, b)
+			c := connect(t, b, fitz.WithLimits(fitz.Limits{RequestTimeout: time.Second / 2}))
 			b.Network().Drop(fitztest.Filter{Direction: lost, Type: wire.TypeQueueAwaitStep, Count: 1})
 			consume(t, c, &fitz.ConsumeOptions{CompleteOnReturn: true}, func(ctx context.Context, m *fitz.QueueMessage) error {
-				ctx, cancel := context.WithTimeout(ctx, time.Second/2)
-				defer cancel()
 				_ = returnSignal(ctx, m)
 				return nil
 			})
