@@ -1336,9 +1336,9 @@
   killed_by: [SCOPED-RELEASE]
   edits:
   - file: generated/go/fitz/lease_client.go
-    find: working, cancel := lease.Context(ctx)
+    find: working, end, began := lease.scope(ctx, route, goroutineID())
     put: |-
-      working, cancel := lease.Context(ctx)
+      working, end, began := lease.scope(ctx, route, goroutineID())
       if fault("sdk.scoped-releases-early") {
       	context.AfterFunc(ctx, func() { _ = lease.Release(context.WithoutCancel(ctx)) })
       }
@@ -5760,6 +5760,78 @@
       for isSessionLoss(err)
     put: |-
       for isSessionLoss(err) && !fault("flow.sdk-step-not-resent")
+
+- id: sdk.close-releases-under-body
+  side: sdk
+  breaks: [L-108]
+  what: releases the lease of a scoped form at a close, before its body has returned
+  killed_by: [SCOPED-CLOSE]
+  edits:
+  - file: generated/go/fitz/durable_holders.go
+    find: |-
+      return set.working[t] != nil
+    put: |-
+      return set.working[t] != nil && !fault("sdk.close-releases-under-body")
+
+- id: sdk.drain-releases-under-body
+  side: sdk
+  breaks: [L-108]
+  what: does not wait in a drain for the body of a scoped form
+  killed_by: [SCOPED-DRAIN]
+  edits:
+  - file: generated/go/fitz/shutdown.go
+    find: |-
+      holders.awaitWork(patience.Done())
+    put: |-
+      if !fault("sdk.drain-releases-under-body") { holders.awaitWork(patience.Done()) }
+
+- id: queue.sdk-closing-not-sent
+  side: sdk
+  breaks: [Q-58]
+  what: closes without CLOSING after it has received jobs
+  killed_by: [QUEUE-SDK-CLOSING]
+  edits:
+  - file: generated/go/fitz/queue_closing.go
+    find: |-
+      !q.received.Load()
+    put: |-
+      fault("queue.sdk-closing-not-sent") || !q.received.Load()
+
+- id: flow.sdk-step-fails-in-outage
+  side: sdk
+  breaks: [Q-155]
+  what: fails a handler's step whose value is not stored within the request timeout
+  killed_by: [FLOW-SDK-OUTAGE]
+  edits:
+  - file: generated/go/fitz/queue_step.go
+    find: |-
+      || !unanswered
+    put: |-
+      || !unanswered || fault("flow.sdk-step-fails-in-outage")
+
+- id: flow.sdk-step-after-interruption
+  side: sdk
+  breaks: [Q-155]
+  what: begins another step after one was interrupted
+  killed_by: [FLOW-SDK-INTERRUPTED]
+  edits:
+  - file: generated/go/fitz/queue_step_interruption.go
+    find: |-
+      len(j.interrupted) > 0
+    put: |-
+      len(j.interrupted) > 0 && !fault("flow.sdk-step-after-interruption")
+
+- id: flow.sdk-cancelled-wait-released
+  side: sdk
+  breaks: [Q-152]
+  what: releases a job whose handler has cancelled its own wait
+  killed_by: [FLOW-SDK-CANCELLED-WAIT]
+  edits:
+  - file: generated/go/fitz/queue_suspend.go
+    find: |-
+      case isContext(err) &&
+    put: |-
+      case !fault("flow.sdk-cancelled-wait-released") && isContext(err) &&
 
 - id: flow.sdk-after-dropped
   side: sdk

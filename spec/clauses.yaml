@@ -256,11 +256,11 @@ clauses:
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-ORDER}]}
   Q-151: {proof: [{scenario: queue/FLOW-SDK-ORDER}, {scenario: queue/FLOW-SDK-SWALLOWED}]}
-  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}, {scenario: queue/FLOW-SDK-OLDER}]}
+  Q-152: {proof: [{scenario: queue/FLOW-SDK-RESEND}, {scenario: queue/FLOW-SDK-OLDER}, {scenario: queue/FLOW-SDK-CANCELLED-WAIT}]}
   Q-153: {proof: [{scenario: queue/FLOW-SDK-OLDER}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
-  Q-155: {later: the SDKs}
-  Q-156: {later: the SDKs}
+  Q-155: {proof: [{scenario: queue/FLOW-SDK-OUTAGE}, {scenario: queue/FLOW-SDK-INTERRUPTED}, {test: sdk-templates/go/package/tests TestInterruptedStepBlocksTheOthersAndSnoozesTheJob}]}
+  Q-156: {proof: [{scenario: queue/FLOW-SDK-WARNINGS}]}
   # job-control.md
   Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
   Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
@@ -459,7 +459,7 @@ clauses:
   L-105: {proof: [{test: sdk-templates/go/fitz TestRunPanics}, {scenario: client/SCOPED-RELEASE}]}
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
-  L-108: {later: the SDKs}
+  L-108: {proof: [{scenario: client/SCOPED-CLOSE}, {scenario: client/SCOPED-DRAIN}, {test: sdk-templates/go/package/tests TestShutdownFromAHolderWaitsOnlyForTheOthers}]}
   L-102: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-WHOLE-SECONDS}]}
   LI-01: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-REVISION}]}
   LI-02: {proof: [{test: broker/lease TestRevision}, {scenario: listing/LIVE-RESTART}]}
@@ -580,7 +580,7 @@ clauses:
   Q-50: {proof: [{test: broker/queue TestPoisonUsesOnlyItsOwnAttempts}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-56: {proof: [{test: broker/queue TestLastAttemptStartsWithItsKeep}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LAST-KEEP}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT-LEAVING}]}
   Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
-  Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}]}
+  Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}, {scenario: queue/QUEUE-SDK-CLOSING}]}
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
   Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
