@@ -199,6 +199,8 @@ type app struct {
 	admin   admin // for a command that uses a session
 	removes bool  // the command destroys data through its session
 
+	adminFailed bool // the admin interface could not tell the session's family, and is not asked again
+
 	security security
 	more     []fitz.Option // of this command's client
 }

@@ -226,10 +226,7 @@ func (a *app) checkSession(ctx context.Context, client *fitz.Client) error {
 	})
 	switch {
 	case err != nil && !errors.Is(err, errSessionUnseen):
-		if a.removes && a.identity() != "" {
-			return fmt.Errorf("nothing was removed, because the admin token may be for another family than %s; "+
-				"unset the admin token to use only %[1]s: %w", a.identity(), err)
-		}
+		a.adminFailed = true
 		a.note("%s: %v", notCompared, err) // other clients must work while the admin interface does not
 	case actual != ofToken:
 		return a.disagreement(ofToken)
@@ -250,12 +247,11 @@ func (a *app) lookUpSession(ctx context.Context, client *fitz.Client) (family ui
 	return family, err
 }
 
-// removing marks a task that destroys data through its session. It then runs only after its family has been checked,
-// and can name that family.
+// removing marks a task that destroys data through its session. It can then name its family.
 func (a *app) removing(t task) task {
 	a.removes = true
 	return func(ctx context.Context, client *fitz.Client) error {
-		if a.family == 0 && (a.identity() == "" || a.hasAdminToken() || a.admin.URL != "") {
+		if a.family == 0 && (a.identity() == "" || !a.adminFailed && (a.hasAdminToken() || a.admin.URL != "")) {
 			a.family, _ = a.lookUpSession(ctx, client) // without the number, inFamily names the identity
 		}
 		return t(ctx, client)

@@ -189,7 +189,7 @@ func quietRemovals(s *site) []string {
 	}
 }
 
-func TestRemovalStopsIfItsTokensCannotBeCompared(t *testing.T) {
+func TestRemovalActsInTheJWTsFamilyIfItsTokensCannotBeCompared(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
 	two := s.shell("", s.jwt[2])
@@ -200,11 +200,24 @@ func TestRemovalStopsIfItsTokensCannotBeCompared(t *testing.T) {
 	t.Cleanup(failing.Close)
 	s.admin = failing.URL
 	mixed := s.shell(tokenOfOne, s.jwt[2])
-	for _, line := range append(quietRemovals(two), "stream delete stream://r/a/k --yes",
-		"stream retention stream://r/a/k --max-age 1s --yes", "queue purge queue://r/a/k @ --finished --yes") {
-		mixed.steps(step{line: line, code: exitUnavailable, message: "nothing was removed"})
+	removals := quietRemovals(two)
+	mixed.steps(
+		step{line: "kv del kv://r/a/k a --family 2", code: exitUsage, message: "only the admin interface can tell"},
+		step{line: "kv get kv://r/a/k a", out: "b\n", message: "not compared"},
+	)
+	for _, line := range removals {
+		mixed.steps(step{line: line, message: "not compared"})
 	}
-	mixed.steps(step{line: "kv get kv://r/a/k a", out: "b\n", message: "not compared"})
+	two.steps(step{line: "kv get kv://r/a/k a", code: exitFailure, message: "kv.key_not_found"})
+	for _, line := range []string{
+		"stream retention stream://r/a/k --max-age 1s --yes", "stream delete stream://r/a/k --yes",
+		"queue purge queue://r/a/k @ --finished --yes",
+	} {
+		if out := mixed.ok(line, ""); !strings.Contains(out, "in the family of the JWT") {
+			t.Errorf("%s printed %q", line, out)
+		}
+	}
+	two.ok("kv put kv://r/a/k a b", "")
 	mixed.environ = mixed.environ[:2] // without the admin address
 	mixed.steps(step{line: "kv del kv://r/a/k a", message: "not compared with the admin token's: set " + fitz.EnvAdminURL})
 }
