@@ -879,7 +879,7 @@ bounds:
      beyond: "the key is forgotten",
      because: "It covers a restart and the retries of a producer."}
   queue_keys_max:
-    {default: 1000000, unit: "idempotency keys", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1100000, unit: "idempotency keys", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key",
      because: "A key that is forgotten early would let a duplicate in."}
   queue_key_lifetime_secs_max:
@@ -887,7 +887,7 @@ bounds:
      beyond: "4006; the limit can only be lowered",
      because: "A key occupies memory for its whole lifetime."}
   queue_long_keys_max:
-    {default: 1000000, unit: "idempotency keys with a lifetime", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1100000, unit: "idempotency keys with a lifetime", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key with a lifetime",
      because: "Keys that live for days must not use up queue_keys_max."}
   queue_priority_max:
@@ -994,10 +994,14 @@ bounds:
     {default: 3600, unit: "s", scope: "empty queue", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "forgotten (Q-23)",
      because: "Routes that were used once must not use up queues_per_family_max."}
+  queue_woken_run_max:
+    {default: 3, unit: "woken jobs that are delivered in a row", scope: "priority of a queue", chosen_by: peer, reaction: defer,
+     beyond: "another ready job of that priority goes first",
+     because: "Flows that poll must not starve the job that they wait for."}
   queue_index_bytes_max:
-    {default: 1073741824, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+    {default: 1879048192, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "About four million messages."}
+     because: "About seven million plain jobs, and over four million with keep_finished. No release held more of any kind."}
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",

@@ -240,7 +240,7 @@ clauses:
   Q-130: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {test: broker/queue TestFirstValueOfAStepOutlastsRetriesAndRestarts}, {test: broker/queue TestStandbyFollowsSteps}]}
   Q-131: {proof: [{scenario: queue/FLOW-SIGNALS}, {test: broker/queue TestStepIsNeitherSeenNorWakesBeforeItIsDurable}]}
   Q-132: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {test: broker/queue TestJobWithASuccessorIsCancelledInsteadOfWaitingForAStep}, {test: broker/queue TestAwaitOfAStepFreesTheGroupOfACancelledJob}]}
-  Q-133: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-GROUP}, {test: broker/queue TestJobThatWaitsForAStepExpiresAndCanBeRetried}]}
+  Q-133: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-TIMEOUT}, {scenario: queue/FLOW-GROUP}, {test: broker/queue TestJobThatWaitsForAStepExpiresAndCanBeRetried}, {test: broker/queue TestWokenJobsGoAheadOfTheBacklog}]}
   Q-134: {proof: [{scenario: queue/FLOW-SIGNALS}, {scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-LIMITS}, {test: broker/queue TestStepsAndResultsArePagedInOrder}]}
   Q-135: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-SENDS}]}
   Q-136: {proof: [{scenario: queue/FLOW-AFTER}, {scenario: queue/FLOW-SDK-SENDS}, {test: broker/queue TestCommitWithAnInvalidStepStoresNothing}]}

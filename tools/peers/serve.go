@@ -128,7 +128,7 @@ func fitzArgs(dir string) []string {
 		"--limit", fmt.Sprint("lease_family_bytes_max=", int64(16*bounds.LeaseFamilyBytesMax)),
 		"--limit", fmt.Sprint("queue_bytes_max=", int64(16*bounds.QueueBytesMax)),
 		"--limit", fmt.Sprint("queue_depth_max=", 16*bounds.QueueDepthMax),
-		"--limit", fmt.Sprint("queue_index_bytes_max=", int64(16*bounds.QueueIndexBytesMax)),
+		"--limit", fmt.Sprint("queue_index_bytes_max=", int64(16<<30)),
 	}
 }
 

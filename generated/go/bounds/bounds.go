@@ -535,13 +535,13 @@ const (
 	// forgotten.
 	QueueKeyMs = 120000
 	// QueueKeysMax: idempotency keys, per family. An operator may change it. Beyond it: 4005 for a new key.
-	QueueKeysMax = 1000000
+	QueueKeysMax = 1100000
 	// QueueKeyLifetimeSecsMax: s, per lifetime that a send names for its idempotency key. An operator may change it. Beyond
 	// it: 4006; the limit can only be lowered.
 	QueueKeyLifetimeSecsMax = 2592000
 	// QueueLongKeysMax: idempotency keys with a lifetime, per family. An operator may change it. Beyond it: 4005 for a new
 	// key with a lifetime.
-	QueueLongKeysMax = 1000000
+	QueueLongKeysMax = 1100000
 	// QueuePriorityMax: levels, per priority of a job, above or below 0. Beyond it: the request's error for a bad value.
 	QueuePriorityMax = 100
 	// QueueGroupBytesMax: bytes, per group of a job. Beyond it: the request's error for a bad value.
@@ -605,8 +605,11 @@ const (
 	QueueResumeMs = 30000
 	// QueueIdleSecs: s, per empty queue. An operator may change it. Beyond it: forgotten.
 	QueueIdleSecs = 3600
+	// QueueWokenRunMax: woken jobs that are delivered in a row, per priority of a queue. Beyond it: another ready job of
+	// that priority goes first.
+	QueueWokenRunMax = 3
 	// QueueIndexBytesMax: bytes incl. overhead, per family. An operator may change it. Beyond it: 4005.
-	QueueIndexBytesMax = 1073741824
+	QueueIndexBytesMax = 1879048192
 	// QueueOverhead: bytes, per accounting.
 	QueueOverhead = 4096
 	// QueueCacheBodiesMax: bodies that were read ahead, or have just come to a short queue, per broker. Beyond it: they are
@@ -1294,7 +1297,8 @@ var All = []Bound{
 	{Name: "queue_job_waits_per_session_max", Default: QueueJobWaitsPerSessionMax, Least: 1, Unit: "parked WAIT requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_resume_ms", Default: QueueResumeMs, Least: 1000, Unit: "ms", Scope: "stored reservation, from its last renewal", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "KEEP grants this much; a session with the capability workers is limited only if the operator sets it", Because: "The job of a killed worker waits this long."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
-	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About four million messages."},
+	{Name: "queue_woken_run_max", Default: QueueWokenRunMax, Unit: "woken jobs that are delivered in a row", Scope: "priority of a queue", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "another ready job of that priority goes first", Because: "Flows that poll must not starve the job that they wait for."},
+	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. No release held more of any kind."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},

@@ -7,6 +7,9 @@ package backlog
 // has a delay, which Reschedule can extend at any time. A job that waits for a delayed one therefore
 // stands aside: it is in no chain until it is resumed, as if it were delayed itself.
 
+// After is the name of the step that the option after makes.
+const After = "after"
+
 // WaitAfter makes a new job wait for a step with earlier jobs of its commit, whose lowest id is firstID.
 // It follows Arrange, and precedes Add. None of these jobs has a unique key.
 func (j *Job) WaitAfter(step string, earlier []*Job, allowFailure bool, firstID uint64) {

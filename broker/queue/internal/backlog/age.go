@@ -21,7 +21,7 @@ const requeuedExamined = 64
 
 // plain reports whether a ready job's position follows from the time at which it was due.
 func (j *Job) plain() bool {
-	return j.urgency() == 0 && (j.Position == 0 && j.DelayMs == 0 || j.Position != 0 && !j.Chained())
+	return j.urgency() == 0 && !j.Woken && (j.Position == 0 && j.DelayMs == 0 || j.Position != 0 && !j.Chained())
 }
 
 func dueLonger(a, b *Job) bool {
@@ -65,9 +65,9 @@ func (l *Lane) Oldest() (oldest *Job) {
 		consider(j)
 		return !j.plain()
 	})
-	if l.moved != nil {
+	if l.moved.tree != nil {
 		examined := 0
-		l.moved.Ascend(&Job{Details: &rows.Details{}}, func(j *Job) bool { // from the first without a priority
+		l.moved.tree.Ascend(&Job{Details: &rows.Details{}}, func(j *Job) bool { // from the first without a priority
 			consider(j)
 			examined++
 			return examined < requeuedExamined

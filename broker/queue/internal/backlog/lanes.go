@@ -16,8 +16,9 @@ type Lane struct {
 	// Passes is for the watch of stranded lanes. It is 0 in a new lane, and after a delivery.
 	Passes uint8
 
-	inPlace Jobs                  // without a priority
-	moved   *btree.BTreeG[*Job]   // all others; nil while there is none
+	inPlace Jobs    // without a priority
+	moved   ordered // all others, unless they are woken
+	woken   ordered
 	members [masksPerQueue]member // in the rings of that kind, while it has a job and the queue is open
 	joined  uint64                // when, by Backlog.joins
 	ages    ages
@@ -25,7 +26,7 @@ type Lane struct {
 
 func (j *Job) moved() bool { return j.Position != 0 || j.urgency() != 0 }
 
-// deliveredBefore is the order of delivery.
+// deliveredBefore is the order of delivery among woken jobs, and among the others.
 func deliveredBefore(a, b *Job) bool {
 	switch atA, atB := cmp.Or(a.Position, a.ID), cmp.Or(b.Position, b.ID); {
 	case a.urgency() != b.urgency():
@@ -39,25 +40,48 @@ func deliveredBefore(a, b *Job) bool {
 		cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// Len returns the number of jobs.
-func (l *Lane) Len() int {
-	if l.moved == nil {
-		return l.inPlace.Len()
+// earlier returns the job that is delivered first. Either may be nil.
+func earlier(a, b *Job) *Job {
+	if a == nil || b != nil && deliveredBefore(b, a) {
+		return b
 	}
-	return l.inPlace.Len() + l.moved.Len()
+	return a
 }
 
-// first returns the next job to deliver. There must be one.
-func (l *Lane) first() *Job {
-	_, first, _ := l.inPlace.Min()
-	if l.moved == nil {
-		return first
+// ordered is a set of jobs in the order of delivery, which takes no memory while it is empty.
+type ordered struct{ tree *btree.BTreeG[*Job] }
+
+func (o *ordered) add(j *Job) {
+	if o.tree == nil {
+		o.tree = btree.NewBTreeGOptions(deliveredBefore, btree.Options{NoLocks: true})
 	}
-	if moved, _ := l.moved.Min(); first == nil || deliveredBefore(moved, first) {
-		return moved
-	}
-	return first
+	o.tree.Load(j)
 }
+
+func (o *ordered) delete(j *Job) {
+	o.tree.Delete(j)
+	if o.tree.Len() == 0 {
+		o.tree = nil
+	}
+}
+
+func (o *ordered) len() int {
+	if o.tree == nil {
+		return 0
+	}
+	return o.tree.Len()
+}
+
+// first returns nil if the set is empty.
+func (o *ordered) first() (j *Job) {
+	if o.tree != nil {
+		j, _ = o.tree.Min()
+	}
+	return j
+}
+
+// Len returns the number of jobs.
+func (l *Lane) Len() int { return l.inPlace.Len() + l.moved.len() + l.woken.len() }
 
 // Lane returns the lane of a payload, or nil if it is empty.
 func (q *Queue) Lane(p domain.Payload) *Lane {
@@ -81,12 +105,12 @@ func (q *Queue) addReady(j *Job) {
 		l = q.withFiles[p-1]
 		q.backlog.totals.ReadyWith[p]++
 	}
-	if j.moved() {
-		if l.moved == nil {
-			l.moved = btree.NewBTreeGOptions(deliveredBefore, btree.Options{NoLocks: true})
-		}
-		l.moved.Load(j)
-	} else {
+	switch {
+	case j.Woken:
+		l.woken.add(j)
+	case j.moved():
+		l.moved.add(j)
+	default:
 		l.inPlace.Load(j.ID, j)
 	}
 	l.ages.add(j)
@@ -99,12 +123,12 @@ func (q *Queue) addReady(j *Job) {
 func (q *Queue) deleteReady(j *Job) {
 	p := j.Payload()
 	l := q.Lane(p)
-	if j.moved() {
-		l.moved.Delete(j)
-		if l.moved.Len() == 0 {
-			l.moved = nil
-		}
-	} else {
+	switch {
+	case j.Woken:
+		l.woken.delete(j)
+	case j.moved():
+		l.moved.delete(j)
+	default:
 		l.inPlace.Delete(j.ID)
 	}
 	l.ages.delete(j)
@@ -130,15 +154,18 @@ func (q *Queue) HasReady(takes domain.Payload) bool {
 }
 
 // FirstReady returns the next job for a worker that takes payloads up to a kind, or nil.
-func (q *Queue) FirstReady(takes domain.Payload) (first *Job) {
+func (q *Queue) FirstReady(takes domain.Payload) *Job {
+	var woken, other *Job
 	for p := range takes + 1 {
 		if l := q.Lane(p); l != nil {
-			if j := l.first(); first == nil || deliveredBefore(j, first) {
-				first = j
-			}
+			_, inPlace, _ := l.inPlace.Min()
+			woken, other = earlier(woken, l.woken.first()), earlier(other, earlier(inPlace, l.moved.first()))
 		}
 	}
-	return first
+	if woken != nil && (other == nil || q.overtakes(woken, other)) {
+		return woken
+	}
+	return other
 }
 
 // LeadsRun reports whether at least a quarter of the n ids from the first ready job on are ready too.

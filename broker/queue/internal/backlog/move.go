@@ -185,6 +185,7 @@ func (b *Backlog) last(before *rows.Details) *rows.Details {
 // Requeued returns details that put a job behind all that are ready when a delay ends.
 func (b *Backlog) Requeued(before *rows.Details, delay time.Duration) *rows.Details {
 	d, c := b.last(before), b.Env.Clock
+	d.Woken = false
 	d.ReadyMs, d.HoldMs = rows.DueMs(clock.Latest(c, c.Wall()), delay), delay.Milliseconds()
 	return d
 }

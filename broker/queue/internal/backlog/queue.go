@@ -49,6 +49,7 @@ type Queue struct {
 	review     *review    // nil unless a changed policy is being applied
 	roomWatch  *roomWatch // nil unless a stream consumer waits for room
 	waiting    *waiting   // nil until a job is blocked or a slot is held
+	wokenRuns  *wokenRuns // nil until a woken job is delivered
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
 }

@@ -107,6 +107,7 @@ func (j *Job) SetProgress(text string) { j.Queue.backlog.progress[j] = text }
 func (b *Backlog) Reserve(j *Job, holder, token uint64, terms outcome.Terms, now clock.Instant, length time.Duration) {
 	j.holder, j.token, j.terms, j.At = holder, token, terms, now.Add(length)
 	j.Queue.Lane(j.Payload()).Passes = 0
+	j.Queue.countTurn(j)
 	b.Move(j, Reserved)
 	j.noteStart()
 	if g := j.Queue.gate; g != nil {

@@ -74,7 +74,7 @@ func (b *Backlog) enterSuspension(j *Job, was State) {
 	}
 }
 
-// Resume ends the wait of a suspended job, which goes last, or of a delayed one, which keeps its delay.
+// Resume ends the wait of a suspended job, which is woken if it has run, or of a delayed one, which keeps its delay.
 // It needs no write, because the step's rows say after a restart that it is done.
 func (b *Backlog) Resume(j *Job) {
 	x := *j.Extras()
@@ -86,6 +86,8 @@ func (b *Backlog) Resume(j *Job) {
 		if j.Chained() { // see FirstDueMs
 			x.WaitedMs = min(j.DueMs-b.Env.Clock.Wall().UnixMilli(), 0)
 		}
-		b.makeReady(j, b.Requeued(withExtras(j.Details, x), 0))
+		d := b.Requeued(withExtras(j.Details, x), 0)
+		d.Woken = j.Awaits() != After // that step precedes the first delivery
+		b.makeReady(j, d)
 	}
 }

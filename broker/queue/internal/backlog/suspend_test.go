@@ -62,7 +62,7 @@ func TestSuspendedJobFreesItsSlotAndKeepsItsGroup(t *testing.T) {
 	}
 	x.Resume(first)
 	x.configure(wire.QueuePolicy{})
-	x.take(4, 1)
+	x.take(1, 4)
 }
 
 func TestSuspendedJobKeepsItsTimerWithANewPriority(t *testing.T) {

@@ -2,12 +2,13 @@ package flow
 
 import (
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // After is the name of the step that the option after makes.
-const After = "after"
+const After = backlog.After
 
 // Step is a rows.Step without its value. Only the index changes it, apart from Digest.
 type Step struct {

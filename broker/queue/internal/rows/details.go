@@ -31,6 +31,7 @@ type Details struct {
 	Priority                 int8
 	Lift                     uint8 // what its group adds to the priority while it is ready; it is not stored
 	Relative                 bool  // it is chained, and only elapsed time ends its delay; it is not stored
+	Woken                    bool  // its latest wait was for a step, so it goes ahead of others; it is not stored
 	Attached                 bool  // it has an attachment; the IDs of files are only in the store
 }
 

@@ -657,13 +657,13 @@ pub const QUEUE_KEY_BYTES_MAX: u64 = 128;
 pub const QUEUE_KEY_MS: u64 = 120000;
 
 /// Idempotency keys, per family.
-pub const QUEUE_KEYS_MAX: u64 = 1000000;
+pub const QUEUE_KEYS_MAX: u64 = 1100000;
 
 /// S, per lifetime that a send names for its idempotency key.
 pub const QUEUE_KEY_LIFETIME_SECS_MAX: u64 = 2592000;
 
 /// Idempotency keys with a lifetime, per family.
-pub const QUEUE_LONG_KEYS_MAX: u64 = 1000000;
+pub const QUEUE_LONG_KEYS_MAX: u64 = 1100000;
 
 /// Levels, per priority of a job, above or below 0.
 pub const QUEUE_PRIORITY_MAX: u64 = 100;
@@ -743,8 +743,11 @@ pub const QUEUE_RESUME_MS: u64 = 30000;
 /// S, per empty queue.
 pub const QUEUE_IDLE_SECS: u64 = 3600;
 
+/// Woken jobs that are delivered in a row, per priority of a queue.
+pub const QUEUE_WOKEN_RUN_MAX: u64 = 3;
+
 /// Bytes incl. overhead, per family.
-pub const QUEUE_INDEX_BYTES_MAX: u64 = 1073741824;
+pub const QUEUE_INDEX_BYTES_MAX: u64 = 1879048192;
 
 /// Bytes, per accounting.
 pub const QUEUE_OVERHEAD: u64 = 4096;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0xd30137912ab29e1b;
+pub const SPEC_FINGERPRINT: u64 = 0xfca4a66408653e44;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -658,13 +658,13 @@ export const queueKeyBytesMax = 128;
 export const queueKeyMs = 120000;
 
 /** Idempotency keys, per family. */
-export const queueKeysMax = 1000000;
+export const queueKeysMax = 1100000;
 
 /** S, per lifetime that a send names for its idempotency key. */
 export const queueKeyLifetimeSecsMax = 2592000;
 
 /** Idempotency keys with a lifetime, per family. */
-export const queueLongKeysMax = 1000000;
+export const queueLongKeysMax = 1100000;
 
 /** Levels, per priority of a job, above or below 0. */
 export const queuePriorityMax = 100;
@@ -744,8 +744,11 @@ export const queueResumeMs = 30000;
 /** S, per empty queue. */
 export const queueIdleSecs = 3600;
 
+/** Woken jobs that are delivered in a row, per priority of a queue. */
+export const queueWokenRunMax = 3;
+
 /** Bytes incl. overhead, per family. */
-export const queueIndexBytesMax = 1073741824;
+export const queueIndexBytesMax = 1879048192;
 
 /** Bytes, per accounting. */
 export const queueOverhead = 4096;

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0xd30137912ab29e1bn;
+export const specFingerprint = 0xfca4a66408653e44n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -671,13 +671,13 @@ internal static class Bounds
     public const int QueueKeyMs = 120000;
 
     /// <summary>Idempotency keys, per family.</summary>
-    public const int QueueKeysMax = 1000000;
+    public const int QueueKeysMax = 1100000;
 
     /// <summary>S, per lifetime that a send names for its idempotency key.</summary>
     public const int QueueKeyLifetimeSecsMax = 2592000;
 
     /// <summary>Idempotency keys with a lifetime, per family.</summary>
-    public const int QueueLongKeysMax = 1000000;
+    public const int QueueLongKeysMax = 1100000;
 
     /// <summary>Levels, per priority of a job, above or below 0.</summary>
     public const int QueuePriorityMax = 100;
@@ -757,8 +757,11 @@ internal static class Bounds
     /// <summary>S, per empty queue.</summary>
     public const int QueueIdleSecs = 3600;
 
+    /// <summary>Woken jobs that are delivered in a row, per priority of a queue.</summary>
+    public const int QueueWokenRunMax = 3;
+
     /// <summary>Bytes incl. overhead, per family.</summary>
-    public const int QueueIndexBytesMax = 1073741824;
+    public const int QueueIndexBytesMax = 1879048192;
 
     /// <summary>Bytes, per accounting.</summary>
     public const int QueueOverhead = 4096;

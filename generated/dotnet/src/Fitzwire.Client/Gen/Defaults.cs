@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xd30137912ab29e1b;
+    public const ulong SpecFingerprint = 0xfca4a66408653e44;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

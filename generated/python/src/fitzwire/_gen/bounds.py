@@ -661,13 +661,13 @@ QUEUE_KEY_BYTES_MAX: Final = 128
 QUEUE_KEY_MS: Final = 120000
 """Ms, per idempotency key, from its last message."""
 
-QUEUE_KEYS_MAX: Final = 1000000
+QUEUE_KEYS_MAX: Final = 1100000
 """Idempotency keys, per family."""
 
 QUEUE_KEY_LIFETIME_SECS_MAX: Final = 2592000
 """S, per lifetime that a send names for its idempotency key."""
 
-QUEUE_LONG_KEYS_MAX: Final = 1000000
+QUEUE_LONG_KEYS_MAX: Final = 1100000
 """Idempotency keys with a lifetime, per family."""
 
 QUEUE_PRIORITY_MAX: Final = 100
@@ -748,7 +748,10 @@ QUEUE_RESUME_MS: Final = 30000
 QUEUE_IDLE_SECS: Final = 3600
 """S, per empty queue."""
 
-QUEUE_INDEX_BYTES_MAX: Final = 1073741824
+QUEUE_WOKEN_RUN_MAX: Final = 3
+"""Woken jobs that are delivered in a row, per priority of a queue."""
+
+QUEUE_INDEX_BYTES_MAX: Final = 1879048192
 """Bytes incl. overhead, per family."""
 
 QUEUE_OVERHEAD: Final = 4096

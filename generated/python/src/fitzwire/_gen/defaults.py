@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0xD30137912AB29E1B
+SPEC_FINGERPRINT: Final = 0xFCA4A66408653E44
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
