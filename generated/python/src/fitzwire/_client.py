@@ -15,6 +15,7 @@ from ._base.opening import Opening
 from ._base.trap import trapping
 from ._commit.client import Commit, apply, contents
 from ._core.engine import ConnStatus, Engine, follow
+from ._core.holders import Holders
 from ._core.options import GivenOptions, Options
 from ._core.service import Service
 from ._durable.levels import Level, Writes
@@ -43,6 +44,7 @@ from ._transfer.link import DOWNLOAD, UPLOAD, Link
 SERVICES: Final[tuple[type[Service], ...]] = (
     Leases,  # first: a program must learn that a lease is lost before anything else about the end of its session
     Holds,
+    Holders,
     Observers,
     Writes,
     Transactions,
@@ -196,7 +198,7 @@ class Client(GeneratedDomains):
 
         A second signal closes the client at once, and a third kills the process. If a consumer stops with an error, or
         the client is closed, it drains the rest and raises that error. Call it in the main thread. It restores the
-        signal handlers.
+        signal handlers. On Windows, Ctrl-Break is such a signal too.
         """
         shutdown = SignalDrain(self._engine)
         with trapping(shutdown.request):
@@ -205,8 +207,9 @@ class Client(GeneratedDomains):
     async def drain(self) -> None:
         """Closes the client in order.
 
-        Its workers and consumers are drained, and then its outboxes; then nothing new begins, which fails with
-        `conn.closed`; what is running is waited for, transactions and transfers too, but no acquire in line and no
+        Its workers and consumers are drained. Then the `async with` blocks of leases and held keys end as in `aclose`,
+        except that they can still use the client. Then its outboxes are drained, and nothing new begins, which fails
+        with `conn.closed`; what is running is waited for, transactions and transfers too, but no acquire in line and no
         receive or follower that waits. When the call is cancelled, what is still running is given up.
         """
         await _shutdown.drain(self._engine)
@@ -216,8 +219,15 @@ class Client(GeneratedDomains):
 
         All that is done within the close timeout, also when the call is cancelled. It can be called again; calls that
         are running fail with `conn.closed`.
+
+        The `async with` block of a lease or a held key gets the lost signal first. Its lease or key is renewed until
+        the block has ended, so that no other holder begins meanwhile. Blocks and queue handlers share a quarter of the
+        close timeout, after which the release is sent anyway, with a warning. A call from inside a block does not wait
+        for that block.
         """
-        await asyncio.shield(self._engine.close())
+        closing = self._engine.close()
+        with self._engine.state(Holders).excusing_caller():
+            await asyncio.shield(closing)
 
     async def __aenter__(self) -> Client:
         return self

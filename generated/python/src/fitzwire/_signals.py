@@ -11,6 +11,7 @@ from ._base.clock import first
 from ._base.error import changed
 from ._base.logging import log
 from ._core.engine import Engine
+from ._core.holders import Holders
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
 from ._rpc.calls import Rpc
@@ -51,7 +52,8 @@ class SignalDrain:
         engine, failed = self._engine, self._engine.state(Consumers).failure
         if not (engine.state(Consumers).running or engine.state(Rpc).workers or failed.done()):
             log.warning("waiting for a signal, but no consumer or RPC worker is running")
-        await first(engine.clock, None, self._requested, failed, engine.life)
+        with engine.state(Holders).excusing_caller():
+            await first(engine.clock, None, self._requested, failed, engine.life)
         closed = None if self._requested.done() else engine.closed
         for consumer in list(engine.state(Consumers).running):
             consumer.drain()  # without a reason, which an enclosing `async with` would raise

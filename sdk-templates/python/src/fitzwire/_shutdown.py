@@ -8,6 +8,7 @@ from ._base.clock import Seconds, first
 from ._base.error import FitzError
 from ._base.failures import failure
 from ._core.engine import Engine
+from ._core.holders import Holders
 from ._core.session import Session
 from ._kv.held import Holds
 from ._lease.handle import Leases
@@ -38,40 +39,62 @@ async def leave(engine: Engine, session: Session, late: Seconds) -> None:
         await consumers.await_replies(session, late)  # for handlers that have returned meanwhile
 
 
-async def drain(engine: Engine) -> None:
-    """Waits for the work that has begun, and then closes the client, also when it is cancelled."""
+def cleanup_time(engine: Engine) -> Seconds:
+    """Returns how long a close waits for the handlers and the blocks that it has cancelled."""
+    return engine.close_timeout / 4
+
+
+async def drain(engine: Engine, limited: bool = False) -> None:
+    """Waits for the work that has begun, and then closes the client, also when it is cancelled.
+
+    limited says that the caller cancels it at a time limit, until which the blocks of leases and keys may run.
+    """
     engine.check_process()
-    outboxes, closed = engine.state(Outboxes), failure("conn.closed", "the client was closed")
-    try:
-        serving = [worker.drain() for worker in list(engine.state(Rpc).workers)]
-        serving += [consumer.drain(closed) for consumer in list(engine.state(Consumers).running)]
-        for drained in serving:  # first: handlers may need the client
-            await first(engine.clock, None, drained, engine.life)
-        outboxes.sealed = closed
-        for sender in list(outboxes.holding):
-            await sender.drain(closed)
-        reject_new_work(engine)
-        engine.set_status("draining")
-        if engine.latest is not None and engine.latest.over is None:
-            await first(engine.clock, None, engine.latest.quiet(), engine.latest.ended)
-        await engine.state(Link).quiet()
-    finally:
-        closing = engine.close()
-    await asyncio.shield(closing)
+    with engine.state(Holders).excusing_caller():
+        try:
+            await finish_work(engine, limited)
+        finally:
+            closing = engine.close()
+        await asyncio.shield(closing)
+
+
+async def finish_work(engine: Engine, limited: bool) -> None:
+    outboxes, holders = engine.state(Outboxes), engine.state(Holders)
+    closed = failure("conn.closed", "the client was closed")
+    serving = [worker.drain() for worker in list(engine.state(Rpc).workers)]
+    serving += [consumer.drain(closed) for consumer in list(engine.state(Consumers).running)]
+    for drained in serving:  # first: handlers may need the client, and the leases
+        await first(engine.clock, None, drained, engine.life)
+    holders.dismiss_others(closed)  # next: a leader's last write may need the client, and an outbox
+    await holders.wait(None if limited else engine.clock.now() + cleanup_time(engine))
+    if engine.closed is None:  # or a close has taken over, with its own deadline
+        holders.release_overdue(closed)
+    outboxes.sealed = closed
+    for sender in list(outboxes.holding):
+        await sender.drain(closed)
+    reject_new_work(engine)
+    engine.set_status("draining")
+    if engine.latest is not None and engine.latest.over is None:
+        await first(engine.clock, None, engine.latest.quiet(), engine.latest.ended)
+    await engine.state(Link).quiet()
 
 
 async def close(engine: Engine) -> None:
     """Ends everything within the close timeout. `Engine.close` runs it once, in a task of its own."""
     clock, timeout = engine.clock, engine.close_timeout
-    consumers, link = engine.state(Consumers), engine.state(Link)
-    closed = reject_new_work(engine)
-    session, begun = engine.latest, clock.now()
+    consumers, holders, link = engine.state(Consumers), engine.state(Holders), engine.state(Link)
+    closed, begun = reject_new_work(engine), clock.now()
+    holders.dismiss_all(closed)
     engine.state(Holds).close(closed)
-    if session is not None:
+    engine.state(Leases).close(closed)
+    await holders.wait(begun + cleanup_time(engine))
+    holders.release_overdue(closed)
+    await consumers.end_jobs(begun + cleanup_time(engine))
+    holders.release_rest()
+    if (session := engine.latest) is not None:
         # A broker that does not answer gets half of the close timeout for releases, outcomes, outboxes and notices.
         late = begun + timeout / 2
-        await engine.state(Leases).release_all(session, closed, timeout / 2)
-        await consumers.end_jobs(begun + timeout / 4)
+        await engine.state(Leases).await_releases(session, late)
         await consumers.await_replies(session, late)
         await engine.state(Holds).await_releases(session, late)
         for sender in list(engine.state(Outboxes).holding):
@@ -86,7 +109,7 @@ async def close(engine: Engine) -> None:
         await session.leave(closed)
     await link.wait_closed()
     await engine.cancel_tasks()
-    end = clock.now() + timeout / 4
+    end = clock.now() + cleanup_time(engine)
     for worker in list(engine.state(Rpc).workers):  # the handlers are cancelled and clean up
         await first(clock, end - clock.now(), worker.drain())
     engine.set_status("closed", reason=closed)

@@ -169,6 +169,12 @@ class Scope:
             # A task that cancelled itself could leave the block before the cancellation arrives.
             asyncio.get_running_loop().call_soon(self._cancel)
 
+    def end_now(self, reason: Exception) -> None:
+        """Is `end` without the delay, for another task. The block sees all cancellations of one turn as one."""
+        if self.reason is None:
+            self.reason = reason
+            self._cancel()
+
     def _cancel(self) -> None:
         if self._task is not None:
             self._cancelled = self._task.cancel()

@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Generic, Literal, Self, TypeAlias, TypeVar, get_args
+from typing import TYPE_CHECKING, Any, Generic, Literal, Self, TypeAlias, TypeVar, get_args
 
 from .._base.clock import Scope, Seconds
 from .._base.error import FitzError, changed
@@ -17,6 +17,7 @@ from .._base.inherited import list_inherited
 from .._base.telemetry import FitzEvent
 from .._gen.defaults import RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF
 from .._gen.names import EventName, LeaseState
+from .holders import Holders, note_enclosing
 
 if TYPE_CHECKING:
     from .engine import Engine
@@ -48,6 +49,12 @@ class Tenure(ABC, Generic[E]):
         self.deadline: Seconds = 0
         self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when it has ended."""
+        self.dismissed: E | None = None
+        """The loss that a shutdown has announced to the program. The tenure is renewed until it is released."""
+        self.signalled: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        """Done when it has ended or was dismissed."""
+        self.interrupt: Callable[[E], None] | None = None
+        """Cancels its block, if that is to be cancelled at a loss."""
         self.unseen: bool = False
         """The program has no reference to the handle any more."""
         self._auto_renew = auto_renew
@@ -69,6 +76,23 @@ class Tenure(ABC, Generic[E]):
     @abstractmethod
     def _forget(self) -> None:
         """Removes the tenure, which has ended, from its service."""
+
+    @abstractmethod
+    def _lost_to_close(self, closed: FitzError) -> E:
+        """Returns the loss that a client's shutdown causes."""
+
+    @abstractmethod
+    def release(self) -> asyncio.Task[Any] | None:
+        """Ends the tenure, as lost if it was dismissed, and starts to free it. Returns None if it had ended."""
+
+    def dismiss(self, closed: FitzError) -> None:
+        """Signals the loss that a shutdown is about to cause, once."""
+        if self.signalled.done():
+            return
+        self.dismissed = self._lost_to_close(closed)
+        self.signalled.set_result(None)
+        if self.interrupt is not None:
+            self.interrupt(changed(self.dismissed))
 
     def _renewed(self, sent: Seconds, ttl: Seconds) -> None:
         """Sets the times after a request of that instant has succeeded."""
@@ -110,8 +134,8 @@ class Tenure(ABC, Generic[E]):
 
     def ending(self) -> FitzError:
         """Returns what a call fails with because the tenure has ended."""
-        if self.lost is not None:
-            return changed(self.lost)
+        if (lost := self.lost or self.dismissed) is not None:
+            return changed(lost)
         return failure("handle.stale", f"the {self.noun} was released")
 
     async def renew(self, ttl: Seconds | None = None) -> None:
@@ -167,7 +191,10 @@ class Tenure(ABC, Generic[E]):
         self._stop_expiry()
         self._stop_renewal()
         self._forget()
+        self.engine.state(Holders).discard(self)
         self.over.set_result(None)
+        if not self.signalled.done():
+            self.signalled.set_result(None)
         if lost is not None:
             self._event("fitz.lease.lost", lost)
         return True
@@ -202,7 +229,7 @@ class TenureHandle(ABC, Generic[E]):
     def state(self) -> LeaseState:
         """Whether it is held, released or lost."""
         self._tenure.look()
-        return self._tenure.state
+        return self._tenure.state if self._tenure.dismissed is None else "lost"
 
     @property
     def remaining(self) -> Seconds:
@@ -213,7 +240,7 @@ class TenureHandle(ABC, Generic[E]):
     def lost(self) -> E | None:
         """How it was lost, or None if it was not."""
         self._tenure.look()
-        return self._tenure.lost
+        return self._tenure.lost or self._tenure.dismissed
 
     async def wait_lost(self) -> E | None:
         """Waits until it has ended, and returns how it was lost, or None if it was released.
@@ -221,8 +248,8 @@ class TenureHandle(ABC, Generic[E]):
         It returns before the broker can pass it on because its time is over, and never waits for the network.
         """
         self._tenure.look()
-        await asyncio.shield(self._tenure.over)
-        return self._tenure.lost
+        await asyncio.shield(self._tenure.signalled)
+        return self._tenure.lost or self._tenure.dismissed
 
     @abstractmethod
     async def release(self) -> None: ...
@@ -238,9 +265,17 @@ class TenureHandle(ABC, Generic[E]):
 
         if self.state != "held":
             raise self._tenure.ending()
+        tenure, holders = self._tenure, self._tenure.engine.state(Holders)
+        if holders.closed is not None:
+            tenure.release()
+            raise changed(holders.closed)
         if self._on_lost == "cancel":
-            self._tenure.over.add_done_callback(end)
+            tenure.over.add_done_callback(end)
+            # At once: a close also cancels the handler around the block, whose cleanup a later cancellation would end.
+            tenure.interrupt = self._scope.end_now
         await self._scope.__aenter__()
+        holders.add(tenure)
+        note_enclosing(tenure)
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
@@ -254,9 +289,15 @@ class TenureHandle(ABC, Generic[E]):
                 await self.release()
             except FitzError as failed:  # any other failure is an event
                 unnoticed = failed if self._reveals_loss(failed) else None
+            note_enclosing(self._tenure)
         if error is None and unnoticed is not None:
             raise unnoticed
 
     def __del__(self) -> None:
         if "_tenure" in self.__dict__:
             self._tenure.unseen = True
+
+
+def note_block(handle: TenureHandle[Any]) -> None:
+    """Notes that a block has begun or ended in the caller's thread, whose context the event loop only copies."""
+    note_enclosing(handle._tenure)  # pyright: ignore[reportPrivateUsage]

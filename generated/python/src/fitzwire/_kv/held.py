@@ -14,6 +14,7 @@ from .._base.error import FitzError, changed
 from .._base.failures import failure, is_unsent, is_worth_resending, own_refusal, show_key
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
+from .._core.holders import Holders
 from .._core.method import SECOND_MS
 from .._core.service import Service
 from .._core.session import Session, decode
@@ -120,10 +121,11 @@ class Holds(Service):
         return task
 
     def close(self, closed: FitzError) -> None:
-        """Starts to release every key that a closing client holds, or may have been granted."""
+        """Starts to release every key that a closing client holds, or may have been granted, except those of blocks."""
         self.closed = closed
-        for hold in list(self.held):
-            hold.release(hold.claim.lost("the client was closed", closed))
+        for hold in [one for one in self.held if one not in self.engine.state(Holders)]:
+            hold.dismiss(closed)
+            hold.release()
         for scope in self.waiting:
             scope.end(changed(closed))
 
@@ -183,9 +185,11 @@ class Hold(Tenure[FitzError]):
     def _forget(self) -> None:
         self._holds.held.discard(self)
 
-    def release(self, lost: FitzError | None = None) -> asyncio.Task[bool] | None:
-        """Ends the hold and starts to delete the key. Returns None if the hold had ended."""
-        return self._holds.free(self.claim) if self._end(lost) else None
+    def _lost_to_close(self, closed: FitzError) -> FitzError:
+        return self.claim.lost("the client was closed", closed)
+
+    def release(self) -> asyncio.Task[bool] | None:
+        return self._holds.free(self.claim) if self._end(self.dismissed) else None
 
 
 class HeldKey(TenureHandle[FitzError]):
@@ -196,6 +200,8 @@ class HeldKey(TenureHandle[FitzError]):
 
     As a context manager it is released at the end of the block. When the key is lost, the block is cancelled and the
     error raised in its place; with `on_lost="signal"` the block continues and the error is raised at its end.
+    A client that closes or drains signals the loss in the same way, but keeps the key until the block has ended: see
+    `Client.aclose`.
     """
 
     def __init__(self, hold: Hold, on_lost: OnLost) -> None:
@@ -232,11 +238,14 @@ class HeldKey(TenureHandle[FitzError]):
         """
         hold, engine = self._hold, self._hold.engine
         with engine.operating(wire.KV_RELEASE, self.route):
-            if self.lost is not None:
+            hold.look()
+            if hold.lost is not None:
                 raise hold.ending()
             if (releasing := hold.release()) is None:
                 return
             await first(engine.clock, None, releasing)
+            if hold.dismissed is not None:
+                raise hold.ending()
             if releasing.cancelled():  # with the client's other background work
                 raise failure("conn.closed", "the client was closed", outcome="unknown")
             if not releasing.result():

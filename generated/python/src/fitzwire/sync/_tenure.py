@@ -53,10 +53,14 @@ class TenureHandle(Handle[T], Generic[T, E]):
 
     def __enter__(self) -> Self:
         self._loop.run(self._inner.__aenter__, undo=lambda inner: inner.release())
+        tenure.note_block(self._inner)
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: object) -> None:
-        self._loop.end(lambda: self._inner.__aexit__(kind, error, trace))
+        try:
+            self._loop.end(lambda: self._inner.__aexit__(kind, error, trace))
+        finally:
+            tenure.note_block(self._inner)
 
     def __repr__(self) -> str:
         return repr(self._inner)

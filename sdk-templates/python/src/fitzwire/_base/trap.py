@@ -1,4 +1,4 @@
-"""Handles SIGTERM and Ctrl-C for a while, in this process only."""
+"""Handles SIGTERM, Ctrl-C and Ctrl-Break for a while, in this process only."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from typing import Any, Final
 
 from .failures import invalid
 
-SIGNALS: Final = (signal.SIGTERM, signal.SIGINT)
+SIGNALS: Final[tuple[signal.Signals, ...]] = tuple(
+    getattr(signal, name) for name in ("SIGTERM", "SIGINT", "SIGBREAK") if hasattr(signal, name)
+)
+"""Only Windows has SIGBREAK, which is Ctrl-Break. It is how `fitz` stops its children there."""
 
 CALLBACKS: Final[list[Callable[[], object]]] = []
 """One for each client that is waiting for a signal."""

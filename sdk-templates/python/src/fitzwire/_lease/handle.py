@@ -8,6 +8,7 @@ from .._base.clock import Seconds, first
 from .._base.error import FitzError, LeaseLost
 from .._base.failures import code_of, is_unsent
 from .._base.telemetry import FitzEvent
+from .._core.holders import Holders
 from .._core.options import check_ttl
 from .._core.service import Service
 from .._core.tenure import OnLost, Tenure, TenureHandle
@@ -70,6 +71,8 @@ class Leases(Service):
         self.keys: Keys = Keys(engine)
         self.held: set[Held] = set()
         self.acquiring: int = 0
+        self.releasing: dict[asyncio.Task[None], Seconds] = {}
+        """The releases in flight, with the deadlines of their leases."""
 
     def held_in(self, session: Session) -> list[Held]:
         return [lease for lease in self.held if lease.session is session]
@@ -79,14 +82,18 @@ class Leases(Service):
         for lease in self.held_in(session):
             lease.lose("client_closed" if code_of(reason) == "conn.closed" else why, reason)
 
-    async def release_all(self, session: Session, closed: FitzError, timeout: Seconds) -> None:
-        """Releases the leases of a client that is closed. It waits for the replies no longer than the leases last."""
-        clock, leases = self.engine.clock, self.held_in(session)
-        left = max((lease.deadline - clock.now() for lease in leases), default=0)
-        releases = [release for lease in leases if (release := lease.release(closed)) is not None]
-        if releases:
-            released = asyncio.gather(*releases, return_exceptions=True)
-            await first(clock, max(min(timeout, left), 0), released, session.ended)
+    def close(self, closed: FitzError) -> None:
+        """Starts to release the leases of a closing client, except those of running blocks."""
+        for lease in [one for one in self.held if one not in self.engine.state(Holders)]:
+            lease.dismiss(closed)
+            lease.release()
+
+    async def await_releases(self, session: Session, late: Seconds) -> None:
+        """Waits for the replies to releases, at most until an instant, and no longer than the leases last."""
+        if self.releasing:
+            clock, late = self.engine.clock, min(late, max(self.releasing.values()))
+            released = asyncio.gather(*self.releasing, return_exceptions=True)
+            await first(clock, max(late - clock.now(), 0), released, session.ended)
 
 
 class Held(Tenure[LeaseLost]):
@@ -133,10 +140,16 @@ class Held(Tenure[LeaseLost]):
             return
         self._after_margin(lambda: self.engine.spawn(self._free()))
 
-    def release(self, closed: FitzError | None = None) -> asyncio.Task[None] | None:
-        """Releases the lease, also because the client is closed. None: it had ended."""
-        lost = None if closed is None else lease_lost(self.key.route, "client_closed", closed)
-        return self.session.engine.spawn(self._free()) if self._end(lost) else None
+    def _lost_to_close(self, closed: FitzError) -> LeaseLost:
+        return lease_lost(self.key.route, "client_closed", closed)
+
+    def release(self) -> asyncio.Task[None] | None:
+        if not self._end(self.dismissed):
+            return None
+        task = self.engine.spawn(self._free())
+        self._leases.releasing[task] = self.deadline
+        task.add_done_callback(self._leases.releasing.pop)
+        return task
 
     async def _free(self) -> None:
         """Releases a lease that is over here, and leaves its key after that, so that the broker hears of both in that
@@ -156,6 +169,8 @@ class Lease(TenureHandle[LeaseLost]):
 
     As a context manager it is released at the end of the block. When the lease is lost, the block is cancelled and
     LeaseLost raised in its place; with `on_lost="signal"` the block goes on and LeaseLost is raised at its end.
+    A client that closes or drains signals the loss in the same way, but keeps the lease until the block has ended: see
+    `Client.aclose`.
     """
 
     def __init__(self, held: Held, on_lost: OnLost) -> None:
@@ -195,10 +210,10 @@ class Lease(TenureHandle[LeaseLost]):
         try:
             await self._held.renew(whole)
         except FitzError as error:
-            if self.lost is not None:
+            if self._held.lost is not None:
                 raise self._held.ending() from error
             raise
-        if self.lost is not None:
+        if self._held.lost is not None:
             raise self._held.ending()
 
     async def release(self) -> None:

@@ -16,6 +16,7 @@ from django.tasks.signals import task_finished
 
 from fitzwire import FitzError
 
+from ...._base.trap import SIGNALS
 from ..._backend import FitzBackend
 from ..._enqueue import is_transient
 from ..._worker import Worker
@@ -66,7 +67,7 @@ class Command(BaseCommand):
 
     def _serve(self, backend: FitzBackend, names: list[str], concurrency: int, verbosity: int) -> None:
         worker, queues = Worker(backend), [backend.jobs(name) for name in names or [None]]
-        previous = signal.signal(signal.SIGTERM, signal.default_int_handler)
+        previous = {number: signal.signal(number, signal.default_int_handler) for number in SIGNALS}
         try:
             for queue in queues:
                 self._wait_for_broker(partial(queue.consume, worker.handle, concurrency=concurrency))
@@ -76,7 +77,8 @@ class Command(BaseCommand):
         except KeyboardInterrupt:  # a signal before run_until_signal, when tasks may already be running
             backend.settings.client.drain()
         finally:
-            signal.signal(signal.SIGTERM, previous)
+            for number, handler in previous.items():
+                signal.signal(number, handler)
 
     def _wait_for_broker(self, start: Callable[[], object]) -> None:
         """Repeats a call until the broker answers, and prints each new cause. A rejected token is final."""

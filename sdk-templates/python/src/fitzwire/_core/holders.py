@@ -1,0 +1,95 @@
+"""Keeps a lease or a held key through a shutdown until its `with` block has ended, or two would lead (L-108)."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Final
+
+from .._base.clock import Bell, Seconds, first
+from .._base.error import FitzError
+from .._base.logging import log
+from .service import Service
+
+if TYPE_CHECKING:
+    from .engine import Engine
+    from .tenure import Tenure
+
+ENCLOSING: Final = ContextVar[tuple["Tenure[Any]", ...]]("fitzwire.enclosing", default=())
+"""The tenures whose blocks the running code is in, or has been started from."""
+
+
+def note_enclosing(tenure: Tenure[Any]) -> None:
+    """Notes in the caller's context that a block has begun or ended. A block may end in another context."""
+    ENCLOSING.set(tuple(one for one in (*ENCLOSING.get(), tenure) if one.state == "held"))
+
+
+class Holders(Service):
+    """The leases and keys of one client that are held for a running block."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.closed: FitzError | None = None
+        """Why no block begins any more."""
+        self._calls: dict[Tenure[Any], set[object]] = {}  # with the block's calls that wait for the shutdown
+        self._changed = Bell()
+
+    def __contains__(self, tenure: Tenure[Any]) -> bool:
+        return tenure in self._calls
+
+    def add(self, tenure: Tenure[Any]) -> None:
+        self._calls[tenure] = set()
+
+    def discard(self, tenure: Tenure[Any]) -> None:
+        if self._calls.pop(tenure, None) is not None:
+            self._changed.ring()
+
+    @contextmanager
+    def excusing_caller(self) -> Generator[None]:
+        """Runs a call that waits for the shutdown, which in turn must not wait for the blocks around that call."""
+        call, own = object(), [self._calls[one] for one in ENCLOSING.get() if one in self._calls]
+        for calls in own:
+            calls.add(call)
+        self._changed.ring()
+        try:
+            yield
+        finally:
+            for calls in own:
+                calls.discard(call)
+
+    def _awaited(self) -> list[Tenure[Any]]:
+        return [tenure for tenure, calls in self._calls.items() if not calls]
+
+    def dismiss_others(self, closed: FitzError) -> None:
+        """Tells the blocks to end, except those that are draining the client: a cancellation would end the drain."""
+        self.closed = self.closed or closed
+        for tenure in self._awaited():
+            tenure.dismiss(closed)
+
+    def dismiss_all(self, closed: FitzError) -> None:
+        """Tells every block to end. One that is cancelled stops waiting for the shutdown, and so can be waited for."""
+        self.closed = self.closed or closed
+        for tenure, calls in self._calls.items():
+            if tenure.dismissed is None and tenure.interrupt is not None:
+                calls.clear()
+            tenure.dismiss(closed)
+
+    async def wait(self, late: Seconds | None) -> None:
+        """Waits until the blocks have ended, at most until an instant."""
+        clock = self.engine.clock
+        while self._awaited() and (late is None or not clock.reached(late)):
+            await first(clock, None if late is None else late - clock.now(), self._changed.next)
+
+    def release_overdue(self, closed: FitzError) -> None:
+        """Releases under the blocks that have not ended in time."""
+        for tenure in self._awaited():
+            tenure.dismiss(closed)
+            tenure.release()
+            text = "%s of %r is released while its block still runs: the time for the shutdown is up"
+            log.warning(text, tenure.noun, tenure.route)
+
+    def release_rest(self) -> None:
+        """Releases under the blocks that are closing the client."""
+        for tenure in list(self._calls):
+            tenure.release()
