@@ -215,3 +215,30 @@ async def test_one_trace_runs_through_a_flow_whose_suspension_is_no_error(broker
     assert names[f"fitz.queue.process {orders}"] == names[f"fitz.queue.process {packing}"] == 2
     assert len({span.context.trace_id for span in spans}) == 1
     assert [span.name for span in spans if not span.status.is_ok or span.events] == []
+
+
+@pytest.mark.asyncio
+async def test_an_option_leaves_the_route_out_of_span_names(broker: dict[str, str]) -> None:
+    jobs, service, handled = route("queue"), route("rpc"), asyncio.Event()
+
+    async def work(_: fitzwire.QueueMessage) -> None:
+        await client.rpc.call(service, "")
+        handled.set()
+
+    async def answer(_: fitzwire.RpcRequest) -> None:
+        pass
+
+    async with (
+        fitzwire.connect(broker["tcp"], hooks=fitzwire.otel.Hooks(omit_route_in_span_names=True)) as client,
+        client.queue.consume(jobs, work),
+        client.rpc.serve(service, answer),
+    ):
+        take_spans()
+        await client.queue.send(jobs, "")
+        await handled.wait()
+    assert {span.name: span.attributes[fitzwire.Attribute.DESTINATION.value] for span in take_spans()} == {
+        "fitz.queue.send": jobs,
+        "fitz.queue.process": jobs,
+        "fitz.rpc.call": service,
+        "fitz.rpc.process": service,
+    }

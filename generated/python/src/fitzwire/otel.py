@@ -42,9 +42,13 @@ class Hooks(fitzwire.Hooks):
     """Records a span and a duration for each operation and handler, and counts messages and background events.
 
     Polls and renewals get neither a span nor a duration. A subclass that overrides a hook must call the inherited one.
+
+    omit_route_in_span_names: Names a span `fitz.queue.send` instead of `fitz.queue.send queue://acme/jobs/mail`. The
+    route stays an attribute. The default is False.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, omit_route_in_span_names: bool | None = False) -> None:
+        self._omit_route = bool(omit_route_in_span_names)
         meter = metrics.get_meter("fitzwire")
         self._tracer = trace.get_tracer("fitzwire")
         self._histograms: dict[str, metrics.Histogram] = {
@@ -119,7 +123,9 @@ class Hooks(fitzwire.Hooks):
     ) -> tuple[trace.Span, Callable[[BaseException | None], None]]:
         """Starts a span, and returns it with the function that ends it and records its duration in a histogram."""
         rule, shared = SPAN_RULES.get(info.name, _PLAIN), _shared_attributes(info.name, info.server)
-        name = f"{SYSTEM}.{info.name} {info.route}" if rule.route_in_name and info.route else f"{SYSTEM}.{info.name}"
+        name = f"{SYSTEM}.{info.name}"
+        if rule.route_in_name and info.route and not self._omit_route:
+            name += f" {info.route}"
         destination = {Attribute.DESTINATION.value: info.route} if info.route else {}
         span = self._tracer.start_span(name, parent, trace.SpanKind[rule.kind.upper()], shared | destination, links)
         began = time.perf_counter()
