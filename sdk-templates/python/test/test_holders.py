@@ -9,7 +9,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import AsyncGenerator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import asynccontextmanager, suppress
 from typing import Any
 
@@ -316,12 +316,13 @@ def test_a_blocking_shutdown_waits_for_another_thread_but_not_for_its_own(
 def test_a_blocking_drain_waits_for_a_block_until_its_own_timeout(broker: dict[str, str]) -> None:
     clock = ManualClock()
     with sync.connect(broker["tcp"], clock=clock) as client, ThreadPoolExecutor() as threads:
-        with pytest.raises(fitzwire.LeaseLost), client.lease.acquire(route("lease"), ttl=30) as lease:
-            draining = threads.submit(client.drain, 600)
+        lease, draining = client.lease.acquire(route("lease"), ttl=30), list[Future[None]]()
+        with pytest.raises(fitzwire.LeaseLost), lease:
+            draining.append(threads.submit(client.drain, 600))
             lease.wait_lost(30)
             Background.current().run(lambda: clock.pass_time(2 * CLEANUP))
             assert client.lease.query(lease.route).held
-        draining.result()
+        draining[0].result()
 
 
 def test_ctrl_break_drains(broker: dict[str, str]) -> None:

@@ -29,6 +29,7 @@ from ._lease.observer import Observers
 from ._notice.client import NoticeClient
 from ._notice.publisher import BARRIER, Publisher
 from ._queue.client import QueueClient
+from ._queue.closing import Closing
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
 from ._queue.stale import StaleMessages
@@ -54,6 +55,7 @@ SERVICES: Final[tuple[type[Service], ...]] = (
     StaleMessages,  # before Consumers, so that its releases precede their TAKEs
     Consumers,
     Outboxes,
+    Closing,
 )
 
 
@@ -218,7 +220,7 @@ class Client(GeneratedDomains):
         """Releases every lease and held key, flushes the outboxes, ends subscriptions and session, and waits for that.
 
         All that is done within the close timeout, also when the call is cancelled. It can be called again; calls that
-        are running fail with `conn.closed`.
+        are running fail with `conn.closed`. Unfinished jobs from `receive` are redelivered at once.
 
         The `async with` block of a lease or a held key gets the lost signal first. Its lease or key is renewed until
         the block has ended, so that no other holder begins meanwhile. Blocks and queue handlers share a quarter of the

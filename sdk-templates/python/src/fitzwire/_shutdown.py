@@ -13,6 +13,7 @@ from ._core.session import Session
 from ._kv.held import Holds
 from ._lease.handle import Leases
 from ._lease.observer import Observers
+from ._queue.closing import Closing
 from ._queue.consumer import Consumers
 from ._queue.outbox_sender import Outboxes
 from ._rpc.calls import Rpc
@@ -100,6 +101,7 @@ async def close(engine: Engine) -> None:
         for sender in list(engine.state(Outboxes).holding):
             await sender.flush(closed, late)
         await engine.window.confirm(late)  # a program that must know calls flush
+        await engine.state(Closing).announce(engine.latest or session, late)
     engine.life.set_result(None)
     for consumer in list(consumers.running):
         consumer.outcomes.abandon()

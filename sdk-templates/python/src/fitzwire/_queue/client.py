@@ -22,6 +22,7 @@ from .._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAI
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_methods import QueueMethods
 from .._gen.routes import QUEUE_ROUTES
+from .closing import Closing
 from .consumer import Consumer, QueueConsumer, QueueHandler, Terms
 from .message import QueueMessage, Reserved
 from .outbox import Outbox, OutboxFull, OutboxInDoubt, outbox_terms
@@ -75,6 +76,7 @@ class QueueClient(QueueMethods):
                 settles=False,
                 attachments=bool(attachments) or None,
             )
+            self._engine.state(Closing).needed = True
             reserved = await self._receive(request)
             if any(one.payloads.body for one in reserved):
                 reserved = await fetch_bodies(reserved, request.reservation)
