@@ -157,14 +157,15 @@ async def test_gathered_waits_take_turns_after_a_gathered_step(broker: dict[str,
 
     async def handle(m: QueueMessage) -> None:
         values = await asyncio.gather(m.wait("a"), m.step("ask", ask), m.wait("b"))
-        m.set_result(repr([*values, await m.step("nested", lambda: m.wait("a"))]))
+        m.set_result(repr([*values, await m.step("nested", lambda: m.wait("c"))]))
 
     async with fitzwire.connect(broker["tcp"]) as client, running(client, handle) as run:
+        await run.signal("c", "c")
         for name in "ab":
             assert await run.suspended_at() == name
             assert (await client.queue.info(mails)).ready == 1
             await run.signal(name, name)
-        assert (await run.finished()).result == b"[b'a', b'', b'b', b'a']"
+        assert (await run.finished()).result == b"[b'a', b'', b'b', b'c']"
 
 
 @pytest.mark.asyncio
@@ -281,8 +282,8 @@ async def test_typed_steps_signals_and_results(broker: dict[str, str]) -> None:
         await typed.step(m, "nothing", lambda: None)
         await packing.send_many([item, "cups"], parent=m.as_parent("pack"))
         await typed.wait(m, "pack")
-        with pytest.raises(fitzwire.PayloadError, match="step 'charge' does not decode"):
-            await typed.wait(m, "charge", int)
+        with pytest.raises(fitzwire.PayloadError, match="step 'fee' does not decode"):
+            await typed.wait(m, "fee", int)
         signals = await typed.wait(m, "tip", Charge), await typed.wait(m, "late", int, timeout=0.001)
         return repr((charge.cents, [job.result async for job in packing.results(m, "pack")], *signals))
 
@@ -290,6 +291,7 @@ async def test_typed_steps_signals_and_results(broker: dict[str, str]) -> None:
         orders, packing = typed.Queue(client, route("queue"), str, str), typed.Queue(client, route("queue"), str, int)
         async with orders.consume(order), packing.consume(pack):
             await orders.set_step(id := await orders.send("tea"), "tip", Charge(1), Charge)
+            await orders.set_step(id, "fee", Charge(2), Charge)
             assert (await orders.wait(id, 30)).result == "(5, [3, 4], Signal(value=Charge(cents=1)), None)"
 
 

@@ -119,7 +119,12 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Returns a checkpoint's value, calling fn in this thread if it has none: see `fitzwire.QueueMessage.step`."""
         if (stored := self._loop.run(lambda: flow_of(self._inner).read(name, fn))) is not None:
             return stored
-        value = call_blocking(fn)
+        try:
+            value = call_blocking(fn)
+        except BaseException:
+            if self._loop.alive:  # fn may have forked
+                self._loop.get(lambda: flow_of(self._inner).history.function_raised(name))
+            raise
         return self._loop.run(lambda: flow_of(self._inner).store(name, value))
 
     def wait(self, name: str, timeout: Seconds | timedelta | None = None) -> bytes | None:

@@ -17,11 +17,13 @@ from .._core.method import SECOND_MS, encode_rounded_ms
 from .._core.options import check_type, seconds_of
 from .._core.session import encode
 from .._core.window import Data, bytes_of
-from .._durable.sending import exchange_keyed
+from .._durable.sending import SESSION_LOST, exchange_keyed
 from .._gen import queue as wire
 from .._gen.bounds import QUEUE_RETRY_DELAY_MS_MAX
+from .._gen.defaults import RETRY_BACKOFF
 from .._gen.session import Capability
 from .stale import StaleMessages
+from .step_history import StepHistory
 
 if TYPE_CHECKING:
     from .job import Job
@@ -62,6 +64,7 @@ class Flow:
     def __init__(self, message: Reserved, job: Job | None) -> None:
         self._message = message
         self._job = job
+        self.history: StepHistory = StepHistory(message, job)
         self._engine = message.session.engine
         self._route = message.route
         self._id = message.delivery.message_id
@@ -72,9 +75,11 @@ class Flow:
         self._step_ended = Bell()
         self._handler_failed = False
 
-    def check_not_suspended(self) -> None:
+    def check_parent(self, name: str) -> None:
+        """Fails if no children may be sent as a step."""
         if self._suspended_at is not None:
             raise failure("handle.stale", f"the delivery has ended at step {self._suspended_at!r}")
+        self.history.admit(name)
 
     def _check_call(self, name: str) -> None:
         self._engine.check_process()
@@ -82,7 +87,9 @@ class Flow:
         if not name:
             raise invalid("a step's name must not be empty")
         self._engine.require(Capability.FLOWS)
+        self.history.admit(name)
         self._message.check_open()
+        self.history.call_began(name)
 
     def _check_still_open(self) -> None:
         """Fails if the delivery has got an outcome during a call."""
@@ -101,8 +108,13 @@ class Flow:
         try:
             if (stored := await self.read(name, fn)) is not None:
                 return stored
-            value = fn()
-            return await self.store(name, await value if isawaitable(value) else value)
+            try:
+                value = fn()
+                value = await value if isawaitable(value) else value
+            except BaseException:
+                self.history.function_raised(name)
+                raise
+            return await self.store(name, value)
         except Exception:
             self._step_failed = True
             raise
@@ -117,23 +129,31 @@ class Flow:
             check_function(fn)
             self._check_call(name)
             request = wire.QueueStepsRequest(route=self._route, message_id=self._id, name=name)
-            for step in (await self._engine.ask(wire.QUEUE_STEPS, request)).steps:
-                if step.value is not None:
-                    return step.value
-                if step.jobs or step.state is not wire.QueueStepState.OPEN:
-                    raise not_a_checkpoint(name)
-            self._check_still_open()
-            if self._job is not None and self._job.cancelled:  # another worker may be running this step
-                raise failure("handle.stale", "the handler was cancelled")
+            with self.history.requesting(name):
+                for step in (await self._engine.ask(wire.QUEUE_STEPS, request)).steps:
+                    if step.value is not None:
+                        self.history.call_returned(name)
+                        return step.value
+                    if step.jobs or step.state is not wire.QueueStepState.OPEN:
+                        raise not_a_checkpoint(name)
+                self._check_still_open()
+                if self._job is not None and self._job.cancelled:  # another worker may be running this step
+                    raise failure("handle.stale", "the handler was cancelled")
+            self.history.admit(name)  # a concurrent step may have been interrupted meanwhile
+        self.history.function_began(name)
         return None
 
     async def store(self, name: str, value: Data | None) -> bytes:
         """Stores what a step's function has returned, even if the caller is cancelled, because the work is done."""
+        self.history.function_returned(name)
         storing = asyncio.create_task(self._set_step(name, value))
         STORING.add(storing)
         storing.add_done_callback(forget)
-        await asyncio.wait([storing])
-        return storing.result()
+        with self.history.requesting(name):
+            await asyncio.wait([storing])
+            stored = storing.result()
+        self.history.call_returned(name)
+        return stored
 
     async def _set_step(self, name: str, value: Data | None) -> bytes:
         try:
@@ -144,7 +164,7 @@ class Flow:
                     encode(wire.QUEUE_SET_STEP, request)
                 except FitzError as error:
                     raise invalid(f"step {name!r}: {error.text}") from None
-                reply = await exchange_keyed(self._engine, wire.QUEUE_SET_STEP, request)
+                reply = await self._send_value(request)
                 if reply.timed_out:
                     raise not_a_checkpoint(name)
                 return reply.value
@@ -152,6 +172,18 @@ class Flow:
             if error.code in ("config.invalid", "queue.bad_request"):
                 self.mark_unstorable(error)
             raise
+
+    async def _send_value(self, request: wire.QueueSetStepRequest) -> wire.QueueSetStepReply:
+        """Sends SET_STEP. A handler's is resent through any outage, because an error would deny work that is done."""
+        engine, attempt = self._engine, 0
+        while True:
+            try:
+                return await exchange_keyed(engine, wire.QUEUE_SET_STEP, request)
+            except FitzError as error:
+                if self._job is None or not self._job.active or error.code not in (*SESSION_LOST, "request.timeout"):
+                    raise
+            await engine.pause(engine.delay(RETRY_BACKOFF, attempt))
+            attempt += 1
 
     def mark_unstorable(self, error: FitzError) -> None:
         """Makes the job a dead letter if this error escapes its handler, because a retry would repeat the work."""
@@ -181,12 +213,17 @@ class Flow:
         if not INSIDE_STEP.get():  # or it would wait for itself
             await self._join_steps()
         async with self._awaiting:
+            self.history.admit(name)  # a step that it has waited for may have been interrupted
             self._check_still_open()
-            with self._job.renewal.postponing_rejections() if self._job else nullcontext():
+            with (
+                self.history.requesting(name),
+                self._job.renewal.postponing_rejections() if self._job else nullcontext(),
+            ):
                 reply = await self._await_step(name, timeout)
                 if reply.state is wire.QueueAwaitState.SUSPENDED:
                     self._suspend(name)
             self._check_still_open()
+        self.history.call_returned(name)
         return None if reply.state is wire.QueueAwaitState.TIMED_OUT else reply.value
 
     async def _join_steps(self) -> None:
@@ -209,7 +246,9 @@ class Flow:
                 if code_of(error) in STALE:
                     self._release()  # a job that was cancelled with force holds its group until then (Q-57)
                     return wire.QueueAwaitStepReply(state=wire.QueueAwaitState.SUSPENDED, value=b"")
-                if not isinstance(error, FitzError) or error.outcome == "unknown":
+                if isinstance(error, asyncio.CancelledError) and self._job is not None and self._job.active:
+                    self._job.fail_cancelled_wait(name)
+                elif not isinstance(error, FitzError) or error.outcome == "unknown":
                     self._release()
                 raise
 

@@ -13,14 +13,16 @@ from typing import TYPE_CHECKING
 from .._base.awaiting import not_async
 from .._base.background import in_background
 from .._base.clock import TICK, Seconds
-from .._base.failures import failure
+from .._base.error import FitzError
+from .._base.failures import code_of, failure, invalid
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
 from .._commit.client import Commit
 from .._core.session import Session
-from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_TIMEOUT_GRACE
+from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
+from .._gen.names import EventName
 from .._gen.queue import QueueOutcome, QueueSettlement
-from .message import QueueMessage, Reserved
+from .message import QueueMessage, Reserved, delay_ms
 from .outcomes import Outcome
 from .renewal import Renewal
 
@@ -46,6 +48,8 @@ class Job:
     _abandoned = False  # the consumer no longer waits for the handler's result
     _chose = False  # the handler has given the message an outcome
     _suspended = False  # a wait has ended the delivery, so the end of the handler is not reported
+    _cancelled_wait = False  # the handler has cancelled a wait in flight, which has failed the attempt
+    _interruption_handled = False  # the interruption of a step has been reported, and the job snoozed
 
     def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
         self.start: Seconds = now
@@ -90,6 +94,8 @@ class Job:
                     await self._message.flow.finish_steps()
                 raise
             if self._message.flow is not None:
+                if self._message.interruption is not None and not self.cancelled:
+                    await self._message.flow.finish_steps()
                 await self._message.flow.join_waits()
         except BaseException as error:
             if done is not None and self._suspended:
@@ -121,6 +127,15 @@ class Job:
     @property
     def cancelled(self) -> bool:
         return self._cancelled
+
+    @property
+    def suspended(self) -> bool:
+        return self._suspended
+
+    @property
+    def active(self) -> bool:
+        """Whether the handler runs, and neither the SDK nor the program's exit has cancelled it."""
+        return not (self._cancelled or self._task.done() or self._consumer.engine.interrupted)
 
     def cancel(self) -> None:
         """Cancels the handler, only once, so that it can clean up."""
@@ -212,8 +227,9 @@ class Job:
 
     def check_open(self) -> None:
         """Fails if the handler has chosen an outcome. A success may still follow the retry of an overdue job."""
-        if self._chose or not self._abandoned or self._message.outcome is QueueOutcome.COMPLETE:
-            self._message.check_open()
+        message = self._message
+        if self._chose or not self._abandoned or message.outcome is QueueOutcome.COMPLETE or message.interruption:
+            message.check_open()
 
     async def complete(self) -> None:
         self._consumer.engine.check_process()
@@ -239,8 +255,32 @@ class Job:
     def release_in_doubt(self) -> None:
         """Releases the message after a wait without an answer, so that the handler cannot complete it (Q-152)."""
         self._chose = True
-        if self._message.outcome is None:
+        if self._message.outcome is None and self._message.interruption is None:
             self._deliver(self._message.settlement(QueueOutcome.RELEASE))
+
+    def fail_cancelled_wait(self, name: str) -> None:
+        """Retries the job of a handler that has cancelled a wait. After a release it would do so again at once."""
+        if self._message.outcome is not None or self._message.interruption is not None:
+            return
+        reason = f'the handler cancelled its wait for step "{name}"; use the wait\'s timeout instead'
+
+        def report(answered: asyncio.Future[None]) -> None:
+            if code_of(answered.exception()) != "handle.stale":  # or the wait has suspended the job after all
+                self._report(invalid(reason))
+
+        answered: asyncio.Future[None] = self._consumer.loop.create_future()
+        answered.add_done_callback(report)
+        self._chose = self._cancelled_wait = True
+        self._deliver(self._message.settlement(QueueOutcome.RETRY, reason), answered)
+
+    def _snooze_interrupted(self) -> None:
+        """Snoozes a job whose handler has tried to go on after an interrupted step, whatever its result (Q-155)."""
+        message = self._message
+        if message.interruption is not None and not self._interruption_handled:
+            self._interruption_handled = True
+            self.report_failure(message.interruption.__cause__ or message.interruption)
+            if message.outcome is None:
+                self._deliver(message.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_STEP_PAUSE)))
 
     def abandon(self) -> None:
         """Ends the reservation of a cancelled handler that has not returned. A later success still counts."""
@@ -274,6 +314,8 @@ class Job:
 
     def _succeed(self, confirmed: bool) -> None:
         """Completes the message of a handler that has returned, unless it may have stopped halfway (Q-34)."""
+        if self._message.interruption is not None:
+            return self._snooze_interrupted()
         if self._chose:
             return
         if confirmed:
@@ -288,7 +330,9 @@ class Job:
 
     def _fail(self, error: BaseException | None) -> None:
         """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
-        if self._suspended:
+        if self._message.interruption is not None:
+            return self._snooze_interrupted()
+        if self._suspended or (self._cancelled_wait and follows_from_cancellation(error)):
             return
         if self._fetching:
             return self._fail_fetch(error)
@@ -311,6 +355,10 @@ class Job:
         """Reports a failed request that does not fail the handler."""
         event = FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error)
         self._consumer.reporter.report(event, self._message.detail)
+
+    def warn_once(self, name: EventName, error: FitzError) -> None:
+        """Reports an error in the handler's code, unless its consumer has reported one of that kind."""
+        self._consumer.reporter.report_once(FitzEvent(name=name, route=self._message.route, error=error))
 
     def _fail_fetch(self, error: BaseException | None) -> None:
         """Settles a message whose body has not arrived, without using an attempt (T-46)."""
@@ -351,3 +399,9 @@ class Job:
         if self._renewal is not None:
             self._renewal.stop()
         self._consumer.outcomes.add(Outcome(self._message, settlement, answered, unconfirmed))
+
+
+def follows_from_cancellation(error: BaseException | None) -> bool:
+    """Whether a handler's error only repeats that it has cancelled a wait, or that the delivery has ended with that."""
+    cause = error.__cause__ if isinstance(error, TimeoutError) else error  # as from `asyncio.wait_for`
+    return isinstance(cause, asyncio.CancelledError) or code_of(error) == "handle.stale"

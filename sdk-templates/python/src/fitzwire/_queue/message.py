@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from .._base.clock import Seconds
 from .._base.codec import cut_text
-from .._base.error import FitzError
+from .._base.error import FitzError, changed
 from .._base.failures import code_of, failure, invalid, is_transient, is_unsent, naming
 from .._commit.client import COMMIT, Commit, Draft, apply, contents
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
@@ -77,6 +77,8 @@ class Reserved:
     given_up: bool = False
     """Whether a later session releases it."""
     flow: Flow | None = None
+    interruption: FitzError | None = None
+    """The error of the first call that was rejected after an interrupted step. The outcome is then a snooze (Q-155)."""
 
     @property
     def detail(self) -> str:
@@ -130,7 +132,12 @@ class Reserved:
                 pending.extend(cast("BaseExceptionGroup[BaseException]", one).exceptions)
         return False
 
+    def check_not_interrupted(self) -> None:
+        if self.interruption is not None:
+            raise changed(self.interruption)
+
     def check_open(self) -> None:
+        self.check_not_interrupted()
         if self.outcome is not None:
             raise failure("handle.stale", "this delivery already has an outcome")
 
@@ -400,10 +407,10 @@ class QueueMessage:
 
         If the step exists, that send stores nothing, so a handler that runs again sends no child twice. For the same
         reason, each send of a loop needs a name of its own. After a suspension it raises `handle.stale`, so that an
-        `except` or `finally` block sends no children.
+        `except` or `finally` block sends no children. It also does after another step was interrupted: see `step`.
         """
         if self._reserved.flow is not None:
-            self._reserved.flow.check_not_suspended()
+            self._reserved.flow.check_parent(name)
         return QueueParent(route=self.route, id=self.id, step=name)
 
     async def step(self, name: str, fn: StepFunction) -> bytes:
@@ -416,6 +423,13 @@ class QueueMessage:
         A value above 16 KiB (queue_result_bytes_max) fails with `config.invalid`, and a step beyond queue_steps_max
         with `queue.bad_request`. If either escapes a handler, its job becomes a dead letter, because a retry would
         repeat the work and fail again.
+
+        In a handler, the value is resent through an outage until the handler is cancelled. If a request of `step`,
+        `wait` or `sleep` fails with a transient error, that step is interrupted and has not failed. Until a call with
+        its name succeeds, calls with other names raise `handle.stale`. After such a call the job is redelivered in 5 s
+        (queue_step_pause) without using an attempt, whatever the handler returns.
+
+        A retry runs a failed step again. To act on a failure, as with a refund, let fn return it as a value.
         """
         flow = flow_of(self)
         return await flow.cancelling(flow.step(name, fn))
@@ -428,6 +442,7 @@ class QueueMessage:
 
         The timeout counts from the first wait for this step, is rounded up to milliseconds, and is at most a year.
         Concurrent calls of `step` finish first. Concurrent waits run one after another, so they cannot be raced.
+        A handler that cancels a wait in flight, as `asyncio.wait_for` does, fails its attempt: use the timeout.
         """
         flow = flow_of(self)
         return await flow.cancelling(flow.wait(name, timeout))

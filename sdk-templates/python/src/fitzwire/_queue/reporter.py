@@ -19,6 +19,13 @@ class Reporter:
         self._engine = engine
         self._quiet_until: dict[EventName, Seconds] = {}
         self._omitted: Counter[EventName] = Counter()
+        self._reported: set[EventName] = set()
+
+    def report_once(self, event: FitzEvent) -> None:
+        """Reports the first event of a name, and no other."""
+        if event.name not in self._reported:
+            self._reported.add(event.name)
+            self._engine.warn(event)
 
     def report(self, event: FitzEvent, detail: str = "") -> None:
         engine, name = self._engine, event.name
