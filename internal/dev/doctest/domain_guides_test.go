@@ -59,6 +59,7 @@ func TestGuidesShowEveryLanguage(t *testing.T) {
 		}
 	}
 	checkSnippets(t, "docs/guides/celery.md", "python", "python")
+	checkSnippets(t, "docs/guides/flow-handlers.md", "python", "python")
 	checkSnippets(t, "docs/guides/sql-transactions.md", "python", "python")
 	checkSnippets(t, readme, "python", "python")
 }

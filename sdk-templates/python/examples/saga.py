@@ -1,0 +1,50 @@
+"""The saga of docs/guides/flow-handlers.md: an order is shipped or refunded, and never both."""
+
+import asyncio
+from functools import partial
+
+import fitzwire
+
+ORDERS = "queue://acme/shop/sagas"
+
+
+class Undeliverable(Exception):
+    """The carrier's final answer that it will not ship an order."""
+
+
+class Shop:
+    """The application's own code. Each call uses the order's number as its idempotency key."""
+
+    async def pay(self, order: bytes) -> None:
+        print("charged", order.decode())
+
+    async def ship(self, order: bytes) -> None:
+        if order == b"18":
+            raise Undeliverable
+        print("shipped", order.decode())
+
+    async def refund(self, order: bytes) -> None:
+        print("refunded", order.decode())
+
+
+async def order(shop: Shop, job: fitzwire.QueueMessage) -> None:
+    async def ship() -> str:
+        try:
+            await shop.ship(job.body)
+        except Undeliverable:  # any other error stores nothing, and the job is retried
+            return "undeliverable"
+        return "shipped"
+
+    await job.step("charge", lambda: shop.pay(job.body))
+    if await job.step("ship", ship) != b"shipped":
+        await job.step("refund", lambda: shop.refund(job.body))
+
+
+async def main() -> None:
+    async with fitzwire.connect() as client, client.queue.consume(ORDERS, partial(order, Shop())):
+        for number in "17", "18":
+            await client.queue.wait(ORDERS, await client.queue.send(ORDERS, number, keep_finished=60), 60)
+
+
+if __name__ == "__main__":
+    asyncio.run(main())
