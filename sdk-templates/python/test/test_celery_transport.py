@@ -248,6 +248,17 @@ def test_closing_confirms_acknowledgements_and_releases_the_rest(rig: Rig, conne
     assert [(one.state, one.attempts) for one in rig.fitz.queue.peek(rig.route("q"))] == [("dead", 1), ("ready", 0)]
 
 
+def test_an_exit_frees_an_unacknowledged_message_of_a_limited_queue(rig: Rig, connection: Any) -> None:
+    program = """
+import sys, kombu, fitzwire.celery
+print(kombu.Queue("q")(kombu.Connection(sys.argv[1])).get().payload)
+"""
+    send(connection, "q", 1)
+    rig.fitz.queue.configure(rig.route("q"), concurrency=1)
+    assert subprocess.check_output([sys.executable, "-c", program, rig.settings["broker_url"]]) == b"1\n"
+    assert [(one.state, one.attempts) for one in rig.fitz.queue.peek(rig.route("q"))] == [("ready", 0)]
+
+
 def test_a_requeued_message_is_marked_as_redelivered(connection: Any) -> None:
     send(connection, "q", 1)
     reader = Reader(connection, Queue("q"))
