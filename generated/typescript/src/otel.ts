@@ -22,6 +22,7 @@ import {
 } from '@opentelemetry/api';
 import { codeOf } from './base/failures.js';
 import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo } from './base/telemetry.js';
+import { checkOptions } from './core/unknown.js';
 import { buckets, counters, histograms, spanRules } from './gen/conventions.js';
 import { specVersion } from './gen/defaults.js';
 import { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
@@ -39,6 +40,15 @@ const kinds = {
 
 const system = { [Attribute.system]: telemetrySystem };
 
+/** Options of `openTelemetry`. */
+export interface OpenTelemetryOptions {
+  /**
+   * Leaves the route out of every span's name: `fitz.queue.send` in place of `fitz.queue.send queue://shop/jobs/mail`.
+   * The route remains an attribute. The default is false.
+   */
+  readonly omitRouteInSpanNames?: boolean | undefined;
+}
+
 /**
  * Returns the hooks that report a client to the global tracer provider, meter provider and propagator:
  * `connect(url, { hooks: openTelemetry() })`.
@@ -46,7 +56,9 @@ const system = { [Attribute.system]: telemetrySystem };
  * Each operation of the program gets a span, and each handler runs inside a child of its sender's span. Polls and
  * renewals get none. The SDK keeps logging trouble, as it does without hooks.
  */
-export function openTelemetry(): Hooks {
+export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
+  checkOptions(options, ['omitRouteInSpanNames']);
+  const { omitRouteInSpanNames = false } = options;
   const instruments = currentInstruments();
   // By an operation, and by the headers of a job or call: what `inject` and `extract` know it by.
   const contexts = new WeakMap<object, Context>();
@@ -60,7 +72,8 @@ export function openTelemetry(): Hooks {
   /** Starts a span, and returns it with the function that ends it and records its duration in a histogram. */
   function start(info: OperationInfo | ProcessInfo, parent: Context, histogram: string, links: Link[] = []) {
     const rule = spanRules[info.name];
-    const name = `${telemetrySystem}.${info.name}${rule?.routeInName && info.route ? ` ${info.route}` : ''}`;
+    const route = rule?.routeInName && !omitRouteInSpanNames ? info.route : '';
+    const name = `${telemetrySystem}.${info.name}${route ? ` ${route}` : ''}`;
     const attributes = { ...attributesOf(info), ...identityOf(info) };
     const options = { kind: kinds[rule?.kind ?? 'client'], attributes, links };
     const span = trace.getTracer(scope, specVersion).startSpan(name, options, parent);

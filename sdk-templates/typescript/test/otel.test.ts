@@ -114,6 +114,19 @@ test('four jobs are eight spans, and their metrics have no route', async (t) => 
   assert.doesNotMatch(JSON.stringify(recorded), /queue:\/\/|message\.id/);
 });
 
+test('omitRouteInSpanNames leaves the route in the attributes only', async () => {
+  await using client = await connect(url, { hooks: openTelemetry({ omitRouteInSpanNames: true }) });
+  const route = 'queue://otel/shop/plain';
+  await queue(client).sendMany(route, [{ body: '' }]);
+  await queue(client).receive(route);
+  await queue(client).send(route, '');
+  const consumer = await queue(client).consume(route, () => void consumer.drain());
+  await consumer.wait();
+  assert.deepEqual(names(), ['fitz.queue.process', 'fitz.queue.receive', 'fitz.queue.send', 'fitz.queue.send_many']);
+  for (const { attributes } of exporter.getFinishedSpans())
+    assert.equal(attributes['messaging.destination.name'], route);
+});
+
 test('a cluster is named by its first address', () => {
   const server = '[::1]:4191,b:4192';
   openTelemetry().begin?.({ name: 'kv.get', domain: 'kv', route: '', server })?.();
