@@ -1694,11 +1694,11 @@ function race({ addresses, previous, clock, enter }, signal) {
   const members = addresses.map((address2, member) => ({ ...address2, member }));
   const waiting = [...members.slice(first), ...members.slice(0, first)];
   const started = [];
-  const running = /* @__PURE__ */ new Set();
+  const running2 = /* @__PURE__ */ new Set();
   let stopTimer = () => {
   };
   const cancel3 = (racer, reason) => {
-    running.delete(racer);
+    running2.delete(racer);
     racer.error = reason;
     racer.stop.abort(reason);
   };
@@ -1712,24 +1712,24 @@ function race({ addresses, previous, clock, enter }, signal) {
     const end = (reason = new Error("another address has answered")) => {
       stopTimer();
       stopSignal();
-      for (const racer of running) cancel3(racer, reason);
+      for (const racer of running2) cancel3(racer, reason);
     };
     const startNext = () => {
       stopTimer();
       const place = waiting.shift();
       if (place === void 0) {
-        if (running.size > 0) return;
+        if (running2.size > 0) return;
         end();
         return reject(failureOf(started));
       }
-      if (running.size === racersMax) cancel3([...running][0], new Error("no answer"));
+      if (running2.size === racersMax) cancel3([...running2][0], new Error("no answer"));
       const racer = { place, stop: new AbortController() };
       started.push(racer);
-      running.add(racer);
+      running2.add(racer);
       if (waiting.length > 0) stopTimer = clock.setTimer(headStartMs, startNext);
       enter(place, racer.stop.signal).then(
         (result) => {
-          if (!running.delete(racer)) return;
+          if (!running2.delete(racer)) return;
           if (Array.isArray(result)) {
             expand(place, result);
             return startNext();
@@ -1738,7 +1738,7 @@ function race({ addresses, previous, clock, enter }, signal) {
           resolve([result, place]);
         },
         (error) => {
-          if (!running.delete(racer)) return;
+          if (!running2.delete(racer)) return;
           racer.error = error;
           if (codeOf(error) !== "auth.rejected" && codeOf(error) !== "config.invalid") return startNext();
           end();
@@ -4336,6 +4336,69 @@ var Places = class {
   }
 };
 
+// ../../generated/typescript/src/base/scope.ts
+var storage;
+var running = 0;
+async function runInScope(owner, fn) {
+  const hooks = globalThis.process?.getBuiltinModule?.("node:async_hooks");
+  if (hooks === void 0) return await fn();
+  storage ??= new hooks.AsyncLocalStorage();
+  const scope = { owner, open: true };
+  const outer = storage.getStore()?.filter(({ open: open2 }) => open2) ?? [];
+  running++;
+  try {
+    return await storage.run([...outer, scope], fn);
+  } finally {
+    scope.open = false;
+    running--;
+    if (running === 0) disable(storage);
+  }
+}
+function disable(unused) {
+  try {
+    unused.disable();
+  } catch {
+  }
+}
+function isInScope(owner) {
+  return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;
+}
+
+// ../../generated/typescript/src/lease/holders.ts
+var Holders = class {
+  /** Aborts when a shutdown has begun to cancel the functions. No further one starts. */
+  cancelling = new AbortController();
+  /** Those for which a shutdown waits, each with the end of that wait. */
+  #awaited = /* @__PURE__ */ new Map();
+  /** Calls the function that holds a lease. */
+  run(held, fn) {
+    this.#awaited.set(held, new Deferred());
+    onAbort(held.life.signal, () => this.#excuse(held));
+    return runInScope(held, fn);
+  }
+  #excuse(held) {
+    this.#awaited.get(held)?.resolve();
+    this.#awaited.delete(held);
+  }
+  /** Lets no shutdown wait for the functions inside which this is called, because they wait for the shutdown. */
+  excuseCaller() {
+    for (const held of this.#awaited.keys()) if (isInScope(held)) this.#excuse(held);
+  }
+  /** Waits until the leases of all functions but the excused ones have ended. Undefined: there is none. */
+  ended() {
+    if (this.#awaited.size === 0) return void 0;
+    return Promise.all(Array.from(this.#awaited.values(), ({ promise }) => promise));
+  }
+  /** Releases the leases whose functions still run. It always logs them, because the process may exit next. */
+  releaseOverdue(closed) {
+    for (const held of this.#awaited.keys()) {
+      console.warn(`fitz: lease is released while its function still runs: route=${quote(held.key.route)}`);
+      held.release(closed)?.catch(() => {
+      });
+    }
+  }
+};
+
 // ../../generated/typescript/src/lease/keys.ts
 var Keys = class {
   #engine;
@@ -4398,6 +4461,7 @@ var LeaseService = class {
   owner;
   keys;
   held = /* @__PURE__ */ new Set();
+  holders = new Holders();
   observers = /* @__PURE__ */ new Set();
   /** Limits how many observers list at a time (OB-29). */
   listings = new Places(sdkListParallelMax);
@@ -4411,6 +4475,11 @@ var LeaseService = class {
       for (const lease of this.held) lease.look();
     });
     if (stopLooking !== void 0) onAbort(engine.life, stopLooking);
+  }
+  /** Cancels the functions of `run`, and lets no further one start. Their leases are still renewed. */
+  cancelHolders(closed) {
+    this.holders.cancelling.abort(closed);
+    for (const lease of [...this.held]) lease.cancelHolder(closed);
   }
   /** Loses the leases of a session (W-35). */
   ended(session, reason) {
@@ -4432,7 +4501,13 @@ var Held = class extends Tenure {
   /** The program has lost sight of the handle. */
   unseen = false;
   token;
+  /** What a shutdown has told the function of `run`. To the program the lease is lost, but it is still renewed. */
+  cancelled;
+  /** The end of its RELEASE, once that was begun. */
+  freed;
   #leases;
+  #holder;
+  // of the function of `run`
   constructor(session, { key: key2, ttlMs, autoRenew }, token, sent) {
     super(session.engine, autoRenew);
     this.session = session;
@@ -4441,6 +4516,28 @@ var Held = class extends Tenure {
     this.#leases = this.engine.service(LeaseService);
     this.#leases.held.add(this);
     this.renewed(sent, ttlMs);
+  }
+  /** The signal that the program sees. */
+  get signal() {
+    return (this.#holder ?? this.life).signal;
+  }
+  /** Whether it is held for the function of `run`. */
+  get scoped() {
+    return this.#holder !== void 0;
+  }
+  /** Gives the program a signal that can abort before the lease ends. */
+  scope() {
+    const holder = new AbortController();
+    lookFirst(holder.signal, () => this.look());
+    onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
+    this.#holder = holder;
+  }
+  /** Tells the function of `run`, if there is one, that the client closes. */
+  cancelHolder(closed) {
+    if (this.#holder === void 0 || this.state !== "held" || this.cancelled !== void 0) return;
+    this.cancelled = leaseLost(this.key.route, "client_closed", closed);
+    this.#holder.abort(this.cancelled);
+    this.engine.event({ name: "fitz.lease.lost", route: this.key.route, error: this.cancelled });
   }
   renewNow() {
     if (this.unseen) {
@@ -4486,8 +4583,10 @@ var Held = class extends Tenure {
   }
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
   release(closed) {
-    const lost = closed === void 0 ? void 0 : leaseLost(this.key.route, "client_closed", closed);
-    return this.#end(lost) ? this.#free() : void 0;
+    const untold = closed !== void 0 && this.cancelled === void 0;
+    if (!this.#end(untold ? leaseLost(this.key.route, "client_closed", closed) : void 0)) return void 0;
+    this.freed = this.#free();
+    return this.freed;
   }
   /** Releases a lease that is over here, and leaves its key after that, so that the broker hears of both in that order. */
   async #free() {
@@ -4504,6 +4603,10 @@ var Lease = class {
   constructor(held) {
     this.#held = held;
     unseen.register(this, held, held);
+  }
+  /** @internal */
+  static heldOf(lease) {
+    return lease.#held;
   }
   /** What is held. */
   get route() {
@@ -4526,12 +4629,11 @@ var Lease = class {
     return this.#held.session.lifetime;
   }
   get state() {
-    this.#held.look();
-    return this.#held.state;
+    return this.lost === void 0 ? this.#held.state : "lost";
   }
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs() {
-    return this.#held.remainingMs;
+    return this.#held.cancelled === void 0 ? this.#held.remainingMs : 0;
   }
   /**
    * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
@@ -4540,12 +4642,12 @@ var Lease = class {
    */
   get signal() {
     this.#held.look();
-    return this.#held.life.signal;
+    return this.#held.signal;
   }
   /** How the lease was lost, undefined when it was not. */
   get lost() {
     this.#held.look();
-    return this.#held.lost;
+    return this.#held.lost ?? this.#held.cancelled;
   }
   /**
    * Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end the
@@ -5365,6 +5467,7 @@ var LeaseWatcher = class {
 
 // ../../generated/typescript/src/lease/client.ts
 var acquireDefaults = { waitMs: acquireWaitMs, autoRenew: true };
+var acquireOptions = ["waitMs", "ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"];
 var LeaseClient = class extends LeaseMethods {
   #engine;
   /** @internal */
@@ -5381,14 +5484,14 @@ var LeaseClient = class extends LeaseMethods {
    * (L-101).
    */
   acquire(route, options) {
-    checkOptions(options, ["waitMs", "ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#engine);
-    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options);
+    checkOptions(options, acquireOptions, this.#engine);
+    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
   }
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route, options) {
     checkOptions(options, ["ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#engine);
     try {
-      return await this.#acquire(route, 0, options);
+      return await this.#acquire(route, 0, options, options?.signal);
     } catch (error) {
       if (codeOf(error) === "lease.held") return void 0;
       throw error;
@@ -5398,16 +5501,33 @@ var LeaseClient = class extends LeaseMethods {
    * Takes the lease, calls fn with a signal that aborts when the lease ends or the signal of the options aborts, and
    * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was lost
    * and fn has no error of its own (L-105, L-106).
+   *
+   * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
+   * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    */
   async run(route, options, fn) {
-    const lease = await this.acquire(route, options);
+    checkOptions(options, acquireOptions, this.#engine);
+    const { holders } = this.#engine.service(LeaseService);
+    const { signal: cancelling } = holders.cancelling;
+    const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
+    const lease = await underBoth(
+      cancelling,
+      options?.signal,
+      (either) => this.#acquire(route, waitMs, options, either)
+    );
+    if (cancelling.aborted) {
+      await lease[Symbol.asyncDispose]();
+      throw named("lease.acquire", route, cancelling.reason);
+    }
+    const held = Lease.heldOf(lease);
+    held.scope();
     return underBoth(lease.signal, options.signal, async (working) => {
       try {
-        const result = await fn(lease, working);
+        const result = await holders.run(held, () => fn(lease, working));
         if (lease.lost !== void 0) throw lease.lost;
         return result;
       } catch (error) {
-        const aborted2 = error === lease.lost || error?.name === "AbortError";
+        const aborted2 = error === lease.lost || error === held.cancelled || error?.name === "AbortError";
         throw lease.lost !== void 0 && aborted2 ? lease.lost : error;
       } finally {
         await lease.release().catch(() => {
@@ -5467,10 +5587,10 @@ var LeaseClient = class extends LeaseMethods {
     );
     return new InventoryObserver(this.#engine, selector, options);
   }
-  async #acquire(route, waitMs, options) {
+  async #acquire(route, waitMs, options, signal) {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
-      const { ttlMs, signal, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
+      const { ttlMs, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
       const leases = engine.service(LeaseService);
       const key2 = { route, owner: ownerId === void 0 ? leases.owner : checkOwner(ownerId) };
       checkSubject(leaseAcquire, route);
@@ -5507,15 +5627,18 @@ async function leave(engine, session, graceMs, reason) {
   }
 }
 async function drain(engine, signal) {
+  engine.service(LeaseService).holders.excuseCaller();
   if (engine.latest !== void 0) engine.latest.taking = false;
   const drained = workersOf(engine).map((worker) => worker.drain());
   if (drained.length > 0) {
     await underBoth(engine.life, signal, (either) => orAbort(Promise.all(drained), either)).catch(() => {
     });
   }
+  const closed = failure("conn.closed", "the client was closed");
+  const ending = drainHolders(engine, closed, signal);
+  if (ending !== void 0) await ending;
   const queues2 = queuesOf(engine);
   if (queues2?.outboxes.size) {
-    const closed = failure("conn.closed", "the client was closed");
     await orAbort(queues2.drainOutboxes(closed), signal).catch(() => queues2.closeOutboxes(closed));
   }
   void refuse(engine);
@@ -5529,7 +5652,20 @@ async function drain(engine, signal) {
   });
   await orAbort(close(engine), signal);
 }
+function drainHolders(engine, closed, signal) {
+  const leases = engine.service(LeaseService);
+  leases.cancelHolders(closed);
+  const ended = leases.holders.ended();
+  if (ended === void 0) return void 0;
+  if (signal !== void 0) return orAbort(ended, signal).catch(() => {
+  });
+  return atMost(engine.clock, patienceMs(engine), ended).then(() => leases.holders.releaseOverdue(closed));
+}
+function patienceMs({ limits: limits2 }) {
+  return limits2.closeTimeoutMs / 2;
+}
 function close(engine) {
+  engine.service(LeaseService).holders.excuseCaller();
   engine.closing ??= closeOnce(engine);
   return engine.closing;
 }
@@ -5537,12 +5673,13 @@ async function closeOnce(engine) {
   const released2 = refuse(engine);
   const closed = engine.closed;
   const session = engine.latest;
-  const most = engine.limits.closeTimeoutMs / 2;
+  const most = patienceMs(engine);
   if (session !== void 0) {
+    const end = engine.clock.now() + most * 1.5;
     const keys3 = engine.started("claims")?.close(closed);
     const confirmed = Promise.all([released2, keys3, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
-    await Promise.all([releaseLeases(session, most, closed), until(session, most, confirmed), flushed]);
+    await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
   }
   queuesOf(engine)?.closeOutboxes(closed);
   const stopped = engine.stop(closed);
@@ -5557,11 +5694,25 @@ function refuse(engine) {
 async function confirm(engine) {
   await engine.window?.confirm("told");
 }
-async function releaseLeases(session, most, closed) {
+async function closeLeases(session, end, closed) {
   const { engine } = session;
-  const leases = [...engine.service(LeaseService).held];
+  const leases = engine.service(LeaseService);
+  const most = patienceMs(engine);
+  const scoped = [...leases.held].filter((lease) => lease.scoped);
+  const bare = [...leases.held].filter((lease) => !lease.scoped);
+  leases.cancelHolders(closed);
+  const released2 = releaseLeases(session, bare, most, closed);
+  if (scoped.length > 0) {
+    await until(session, most, leases.holders.ended());
+    leases.holders.releaseOverdue(closed);
+    await releaseLeases(session, scoped, Math.min(most, end - engine.clock.now()), closed);
+  }
+  await released2;
+}
+async function releaseLeases(session, leases, most, closed) {
+  const { engine } = session;
   const left = Math.max(0, ...leases.map((lease) => lease.deadline - engine.clock.now()));
-  const released2 = leases.map((lease) => lease.release(closed)?.catch(() => {
+  const released2 = leases.map((lease) => (lease.release(closed) ?? lease.freed)?.catch(() => {
   }));
   if (leases.length > 0) await until(session, Math.min(most, left), Promise.all(released2));
 }
@@ -5572,7 +5723,7 @@ async function transfersEnded(engine) {
   } while (linkOf(engine)?.idle !== void 0);
 }
 function until(session, ms, happened) {
-  return atMost(session.engine.clock, ms, Promise.race([session.ended.promise, happened]));
+  return atMost(session.engine.clock, Math.max(ms, 0), Promise.race([session.ended.promise, happened]));
 }
 function workersOf(engine) {
   return [...engine.started("rpc")?.workers ?? [], ...queuesOf(engine)?.consumers ?? []];
@@ -6503,19 +6654,20 @@ var Client = class {
     };
   }
   /**
-   * Waits for SIGTERM or Ctrl-C, and then drains the client. A second signal closes it at once. If a consumer stops with
-   * an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects with
-   * `config.invalid`.
+   * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
+   * stops with an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects
+   * with `config.invalid`.
    */
   async runUntilSignal() {
     if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
     await this.#runUntilSignal(this.engine);
   }
   /**
-   * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
-   * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
-   * in line and no receive that waits, and then the leases and held keys are released. When the signal aborts, what
-   * still runs is given up.
+   * Closes the client in order: its workers and consumers are drained, then the functions of `lease.run` are cancelled
+   * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
+   * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
+   * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
+   * up. Without a signal, the functions of `lease.run` get half of the close timeout.
    */
   async drain(options = {}) {
     await drain(this.engine, signalOf(options, this.engine));
@@ -6524,6 +6676,9 @@ var Client = class {
    * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
    * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
    * be called again; calls that are running fail with `conn.closed`.
+   *
+   * It cancels the functions of `lease.run`, and releases each lease when its function has returned, at the latest after
+   * half of the close timeout. In Node it does not wait for a function that has called it.
    */
   close() {
     return close(this.engine);
@@ -10627,8 +10782,8 @@ var OverviewView = class extends View {
     this.figure("Dead letters", count(queue2.dead), queue2.dead > 0);
     this.figure("Leases held", count(leases.held));
   }
-  #showStorage({ storage }) {
-    const { kind, bytes, files, free_bytes, reserve_bytes } = storage;
+  #showStorage({ storage: storage2 }) {
+    const { kind, bytes, files, free_bytes, reserve_bytes } = storage2;
     const facts = [["Data", size(bytes)]];
     if (kind === "local") facts.push(["Files", count(files)]);
     else facts.push(["Kept", kind === "memory" ? "in memory only" : "nowhere: the store is not open"]);
@@ -10691,17 +10846,17 @@ var rpc = {
     trendColumn("Calls in flight"),
     { ...numberColumn("workers", "Workers", ({ workers }) => workers), width: "5rem" },
     { ...numberColumn("credit", "Slots", ({ credit }) => credit), width: "5rem" },
-    { ...numberColumn("running", "Running", ({ running }) => running), width: "5rem" },
+    { ...numberColumn("running", "Running", ({ running: running2 }) => running2), width: "5rem" },
     { ...alarmColumn("waiting", "Waiting", ({ waiting }) => waiting), width: "5rem" },
     { ...numberColumn("oldest", "Oldest", (row) => row.oldest_seconds, wait), width: "5rem" }
   ],
   figures: {
     Routes: { of: () => 1 },
     Workers: { of: ({ workers }) => workers },
-    "Running calls": { of: ({ running }) => running },
+    "Running calls": { of: ({ running: running2 }) => running2 },
     "Routes with waiting calls": { of: ({ waiting }) => Number(waiting > 0), alarming: true }
   },
-  derive: ({ running, waiting }, before) => ({ trend: extend(before, running + waiting) })
+  derive: ({ running: running2, waiting }, before) => ({ trend: extend(before, running2 + waiting) })
 };
 
 // src/views/schedules.ts

@@ -165,9 +165,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Waits for SIGTERM or Ctrl-C, and then drains the client. A second signal closes it at once. If a consumer stops with
-   * an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects with
-   * `config.invalid`.
+   * Waits for SIGTERM, Ctrl-C or Ctrl-Break, and then drains the client. A second signal closes it at once. If a consumer
+   * stops with an error, or the client is closed, it drains the rest and rejects with that error. In a browser it rejects
+   * with `config.invalid`.
    */
   async runUntilSignal(): Promise<void> {
     if (this.#runUntilSignal === undefined) throw invalid('a browser has no signals: call drain');
@@ -175,10 +175,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
-   * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
-   * in line and no receive that waits, and then the leases and held keys are released. When the signal aborts, what
-   * still runs is given up.
+   * Closes the client in order: its workers and consumers are drained, then the functions of `lease.run` are cancelled
+   * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
+   * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
+   * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
+   * up. Without a signal, the functions of `lease.run` get half of the close timeout.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     await drain(this.engine, signalOf(options, this.engine));
@@ -188,6 +189,9 @@ export class Client implements AsyncDisposable {
    * Releases the client's leases, held keys and consumers' messages, flushes its outboxes if it is connected, and ends
    * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
    * be called again; calls that are running fail with `conn.closed`.
+   *
+   * It cancels the functions of `lease.run`, and releases each lease when its function has returned, at the latest after
+   * half of the close timeout. In Node it does not wait for a function that has called it.
    */
   close(): Promise<void> {
     return close(this.engine);

@@ -7,6 +7,7 @@ import type { Engine } from './core/engine.js';
 import type { Session } from './core/session.js';
 import { Capability } from './gen/session.js';
 import type { Claims } from './kv/claims.js';
+import type { Held } from './lease/handle.js';
 import { LeaseService } from './lease/service.js';
 import type { QueueService } from './queue/service.js';
 import type { RpcService } from './rpc/service.js';
@@ -28,15 +29,19 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
 
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
 export async function drain(engine: Engine, signal: AbortSignal | undefined): Promise<void> {
+  engine.service(LeaseService).holders.excuseCaller();
   if (engine.latest !== undefined) engine.latest.taking = false;
   // Workers come first, because handlers may need the client.
   const drained = workersOf(engine).map((worker) => worker.drain());
   if (drained.length > 0) {
     await underBoth(engine.life, signal, (either) => orAbort(Promise.all(drained), either)).catch(() => {});
   }
+  const closed = failure('conn.closed', 'the client was closed');
+  // Then the functions that hold leases, whose last write may need the client or an outbox.
+  const ending = drainHolders(engine, closed, signal);
+  if (ending !== undefined) await ending;
   const queues = queuesOf(engine);
   if (queues?.outboxes.size) {
-    const closed = failure('conn.closed', 'the client was closed');
     await orAbort(queues.drainOutboxes(closed), signal).catch(() => queues.closeOutboxes(closed));
   }
   void refuse(engine);
@@ -49,8 +54,31 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
   await orAbort(close(engine), signal);
 }
 
+/**
+ * Cancels the functions that hold leases, and waits for them until the signal aborts. Without a signal they get the time
+ * that a close gives them, so that one which ignores its cancellation cannot hold the drain up forever (L-108).
+ */
+function drainHolders(
+  engine: Engine,
+  closed: FitzError,
+  signal: AbortSignal | undefined,
+): Promise<unknown> | undefined {
+  const leases = engine.service(LeaseService);
+  leases.cancelHolders(closed);
+  const ended = leases.holders.ended();
+  if (ended === undefined) return undefined;
+  if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
+  return atMost(engine.clock, patienceMs(engine), ended).then(() => leases.holders.releaseOverdue(closed));
+}
+
+/** Returns how long a close waits for handlers, for lease holders, and for a broker that does not answer. */
+function patienceMs({ limits }: Engine): number {
+  return limits.closeTimeoutMs / 2;
+}
+
 /** Closes a client within the close timeout. Every call returns the same promise. */
 export function close(engine: Engine): Promise<void> {
+  engine.service(LeaseService).holders.excuseCaller();
   engine.closing ??= closeOnce(engine);
   return engine.closing;
 }
@@ -59,14 +87,14 @@ async function closeOnce(engine: Engine): Promise<void> {
   const released = refuse(engine);
   const closed = engine.closed as FitzError;
   const session = engine.latest;
-  // A broker that does not answer gets half of the close timeout for releases and confirmations.
-  const most = engine.limits.closeTimeoutMs / 2;
+  const most = patienceMs(engine);
   if (session !== undefined) {
+    // Outboxes and the last requests get all but the quarter of the close timeout that leaving the session can take.
+    const end = engine.clock.now() + most * 1.5;
     const keys = engine.started<typeof Claims>('claims')?.close(closed);
     const confirmed = Promise.all([released, keys, confirm(engine)]);
-    // Outboxes get all but the quarter that leaving the session can take.
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
-    await Promise.all([releaseLeases(session, most, closed), until(session, most, confirmed), flushed]);
+    await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
   }
   queuesOf(engine)?.closeOutboxes(closed);
   const stopped = engine.stop(closed);
@@ -86,12 +114,33 @@ async function confirm(engine: Engine): Promise<void> {
   await engine.window?.confirm('told');
 }
 
-/** Releases what a session holds. It waits at most for that time, and no longer than the leases would last. */
-async function releaseLeases(session: Session, most: number, closed: FitzError): Promise<void> {
+/** Releases bare leases at once, and those of `run` when their functions have returned or the time is up (L-108). */
+async function closeLeases(session: Session, end: number, closed: FitzError): Promise<void> {
   const { engine } = session;
-  const leases = [...engine.service(LeaseService).held];
+  const leases = engine.service(LeaseService);
+  const most = patienceMs(engine);
+  const scoped = [...leases.held].filter((lease) => lease.scoped);
+  const bare = [...leases.held].filter((lease) => !lease.scoped);
+  leases.cancelHolders(closed);
+  const released = releaseLeases(session, bare, most, closed);
+  if (scoped.length > 0) {
+    await until(session, most, leases.holders.ended());
+    leases.holders.releaseOverdue(closed);
+    await releaseLeases(session, scoped, Math.min(most, end - engine.clock.now()), closed);
+  }
+  await released;
+}
+
+/** Releases leases, and waits for the answers at most for that time, and no longer than the leases would last. */
+async function releaseLeases(
+  session: Session,
+  leases: readonly Held[],
+  most: number,
+  closed: FitzError,
+): Promise<void> {
+  const { engine } = session;
   const left = Math.max(0, ...leases.map((lease) => lease.deadline - engine.clock.now()));
-  const released = leases.map((lease) => lease.release(closed)?.catch(() => {})); // failures are events
+  const released = leases.map((lease) => (lease.release(closed) ?? lease.freed)?.catch(() => {})); // failures are events
   if (leases.length > 0) await until(session, Math.min(most, left), Promise.all(released));
 }
 
@@ -105,7 +154,7 @@ async function transfersEnded(engine: Engine): Promise<void> {
 
 /** Waits until something has happened, at most for so long and as long as the session lives. */
 function until(session: Session, ms: number, happened: Promise<unknown> | undefined): Promise<void> {
-  return atMost(session.engine.clock, ms, Promise.race([session.ended.promise, happened]));
+  return atMost(session.engine.clock, Math.max(ms, 0), Promise.race([session.ended.promise, happened]));
 }
 
 /** Returns what runs handlers: the workers of calls, and the consumers of queues. */

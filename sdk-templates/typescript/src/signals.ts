@@ -7,7 +7,8 @@ import { QueueService } from './queue/service.js';
 import type { RpcService } from './rpc/service.js';
 import { close, drain } from './shutdown.js';
 
-const signals = ['SIGTERM', 'SIGINT'] as const;
+/** SIGBREAK is Ctrl-Break on Windows, with which `fitz` stops its children. Elsewhere it never arrives. */
+const signals = ['SIGTERM', 'SIGINT', 'SIGBREAK'] as const;
 
 /** How long a drain runs before it logs what it waits for. */
 const slowDrainMs = 5000;

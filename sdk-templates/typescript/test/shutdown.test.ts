@@ -63,6 +63,30 @@ test('a second signal closes the client, and releases the job of a handler that 
   assert.deepEqual(await left(route), ['ready 0']);
 });
 
+test('Ctrl-Break drains the client, whose leader finishes under its lease', async (t) => {
+  // Only Windows can send the signal, so the program emits its event, as Node does there.
+  const leader = program(
+    t,
+    `const route = 'lease://shop/leaders/break';
+    await queue(client).consume('queue://shop/idle/jobs', () => {});
+    const ended = client.runUntilSignal();
+    await client.lease.run(route, { ttlMs: 60_000 }, async (_, signal) => {
+      await new Promise((resolve) => { signal.onabort = resolve; process.emit('SIGBREAK'); });
+      console.log('held', (await client.lease.query(route)).held);
+    }).catch((error) => console.log(error.reason));
+    await ended;
+    console.log(client.status.state, process.listenerCount('SIGBREAK'));`,
+  );
+  const lines = [await leader.line(), await leader.line(), await leader.line()];
+  assert.deepEqual(
+    [lines, await leader.exit],
+    [
+      ['held true', 'client_closed', 'closed 0'],
+      [0, null],
+    ],
+  );
+});
+
 test('an exit logs what an outbox still holds', async (t) => {
   const producer = program(t, `void queue(client).outbox('queue://shop/mail/exit').put('a'); process.exit();`);
   assert.match(await producer.log, /^fitz: outbox abandoned messages: route=".*exit" count=1 .*exiting"$/m);

@@ -6,6 +6,7 @@ import { Deferred, nextTurn, orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, invalid, named } from '../base/failures.js';
 import { quote } from '../base/logging.js';
+import { isOutsideScope, runInScope } from '../base/scope.js';
 import type { Engine } from '../core/engine.js';
 import { ask, checked, copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
@@ -26,7 +27,6 @@ import {
 import { decodeQueueStepJob, type QueueStepJob } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
 import type { Handling, QueueMessage } from './message.js';
-import { isOutsideScope, runInScope } from './scope.js';
 
 /** How long a failed handler's steps may still run. The handler may have failed because one of them hangs. */
 const failureJoinMs = 30_000;

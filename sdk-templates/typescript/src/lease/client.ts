@@ -1,5 +1,5 @@
 import { underBoth } from '../base/clock.js';
-import { checkSubject, codeOf, isUnsent } from '../base/failures.js';
+import { checkSubject, codeOf, isUnsent, named } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import {
   bufferOf,
@@ -15,7 +15,7 @@ import { acquireWaitMs } from '../gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from '../gen/lease.js';
 import { LeaseMethods } from '../gen/lease_methods.js';
 import { grant } from './acquire.js';
-import type { Lease } from './handle.js';
+import { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';
 import { LeaseService } from './service.js';
@@ -40,6 +40,9 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 export const acquireDefaults = { waitMs: acquireWaitMs as number, autoRenew: true };
+
+const acquireOptions = ['waitMs', 'ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'] as const;
+
 /** The operations on leases of one client. */
 export class LeaseClient extends LeaseMethods {
   readonly #engine: Engine;
@@ -59,15 +62,15 @@ export class LeaseClient extends LeaseMethods {
    * (L-101).
    */
   acquire(route: string, options: AcquireOptions): Promise<Lease> {
-    checkOptions(options, ['waitMs', 'ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#engine);
-    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options);
+    checkOptions(options, acquireOptions, this.#engine);
+    return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options, options?.signal);
   }
 
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route: string, options: TryAcquireOptions): Promise<Lease | undefined> {
     checkOptions(options, ['ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#engine);
     try {
-      return await this.#acquire(route, 0, options);
+      return await this.#acquire(route, 0, options, options?.signal);
     } catch (error) {
       if (codeOf(error) === 'lease.held') return undefined;
       throw error;
@@ -78,20 +81,36 @@ export class LeaseClient extends LeaseMethods {
    * Takes the lease, calls fn with a signal that aborts when the lease ends or the signal of the options aborts, and
    * releases the lease when fn has ended. Rejects with the error of fn, or with a LeaseLostError when the lease was lost
    * and fn has no error of its own (L-105, L-106).
+   *
+   * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
+   * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    */
   async run<T>(
     route: string,
     options: AcquireOptions,
     fn: (lease: Lease, signal: AbortSignal) => Promise<T> | T,
   ): Promise<T> {
-    const lease = await this.acquire(route, options);
+    checkOptions(options, acquireOptions, this.#engine);
+    const { holders } = this.#engine.service(LeaseService);
+    const { signal: cancelling } = holders.cancelling;
+    const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
+    const lease = await underBoth(cancelling, options?.signal, (either) =>
+      this.#acquire(route, waitMs, options, either),
+    );
+    if (cancelling.aborted) {
+      await lease[Symbol.asyncDispose]();
+      throw named('lease.acquire', route, cancelling.reason);
+    }
+    const held = Lease.heldOf(lease);
+    held.scope();
     return underBoth(lease.signal, options.signal, async (working) => {
       try {
-        const result = await fn(lease, working);
+        const result = await holders.run(held, () => fn(lease, working));
         if (lease.lost !== undefined) throw lease.lost;
         return result;
       } catch (error) {
-        const aborted = error === lease.lost || (error as Error | undefined)?.name === 'AbortError';
+        const aborted =
+          error === lease.lost || error === held.cancelled || (error as Error | undefined)?.name === 'AbortError';
         throw lease.lost !== undefined && aborted ? lease.lost : error;
       } finally {
         await lease.release().catch(() => {}); // a failure is an event
@@ -154,11 +173,16 @@ export class LeaseClient extends LeaseMethods {
     return new InventoryObserver(this.#engine, selector, options);
   }
 
-  async #acquire(route: string, waitMs: number, options: AcquireOptions): Promise<Lease> {
+  async #acquire(
+    route: string,
+    waitMs: number,
+    options: AcquireOptions,
+    signal: AbortSignal | undefined,
+  ): Promise<Lease> {
     const engine = this.#engine;
     return engine.operation(leaseAcquire, route, async () => {
       // JavaScript may leave them out.
-      const { ttlMs, signal, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
+      const { ttlMs, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
       const leases = engine.service(LeaseService);
       const key = { route, owner: ownerId === undefined ? leases.owner : checkOwner(ownerId) };
       checkSubject(leaseAcquire, route);

@@ -1,4 +1,4 @@
-import { orAbort, underBoth } from '../base/clock.js';
+import { lookFirst, onAbort, orAbort, underBoth } from '../base/clock.js';
 import type { LeaseLostError } from '../base/error.js';
 import { failure, leaseLost } from '../base/failures.js';
 import { type CallOptions, checkTtl } from '../core/options.js';
@@ -25,8 +25,13 @@ export class Held extends Tenure<LeaseLostError, bigint> {
   /** The program has lost sight of the handle. */
   unseen = false;
   token: bigint;
+  /** What a shutdown has told the function of `run`. To the program the lease is lost, but it is still renewed. */
+  cancelled: LeaseLostError | undefined;
+  /** The end of its RELEASE, once that was begun. */
+  freed: Promise<void> | undefined;
 
   readonly #leases: LeaseService;
+  #holder: AbortController | undefined; // of the function of `run`
 
   constructor(session: Session, { key, ttlMs, autoRenew }: Terms, token: bigint, sent: number) {
     super(session.engine, autoRenew);
@@ -36,6 +41,32 @@ export class Held extends Tenure<LeaseLostError, bigint> {
     this.#leases = this.engine.service(LeaseService);
     this.#leases.held.add(this);
     this.renewed(sent, ttlMs);
+  }
+
+  /** The signal that the program sees. */
+  get signal(): AbortSignal {
+    return (this.#holder ?? this.life).signal;
+  }
+
+  /** Whether it is held for the function of `run`. */
+  get scoped(): boolean {
+    return this.#holder !== undefined;
+  }
+
+  /** Gives the program a signal that can abort before the lease ends. */
+  scope(): void {
+    const holder = new AbortController();
+    lookFirst(holder.signal, () => this.look());
+    onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
+    this.#holder = holder;
+  }
+
+  /** Tells the function of `run`, if there is one, that the client closes. */
+  cancelHolder(closed: unknown): void {
+    if (this.#holder === undefined || this.state !== 'held' || this.cancelled !== undefined) return;
+    this.cancelled = leaseLost(this.key.route, 'client_closed', closed);
+    this.#holder.abort(this.cancelled);
+    this.engine.event({ name: 'fitz.lease.lost', route: this.key.route, error: this.cancelled });
   }
 
   override renewNow(): void {
@@ -91,8 +122,10 @@ export class Held extends Tenure<LeaseLostError, bigint> {
 
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
   release(closed?: unknown): Promise<void> | undefined {
-    const lost = closed === undefined ? undefined : leaseLost(this.key.route, 'client_closed', closed);
-    return this.#end(lost) ? this.#free() : undefined;
+    const untold = closed !== undefined && this.cancelled === undefined;
+    if (!this.#end(untold ? leaseLost(this.key.route, 'client_closed', closed) : undefined)) return undefined;
+    this.freed = this.#free();
+    return this.freed;
   }
 
   /** Releases a lease that is over here, and leaves its key after that, so that the broker hears of both in that order. */
@@ -116,6 +149,11 @@ export class Lease implements AsyncDisposable {
   constructor(held: Held) {
     this.#held = held;
     unseen.register(this, held, held);
+  }
+
+  /** @internal */
+  static heldOf(lease: Lease): Held {
+    return lease.#held;
   }
 
   /** What is held. */
@@ -143,13 +181,12 @@ export class Lease implements AsyncDisposable {
   }
 
   get state(): LeaseState {
-    this.#held.look();
-    return this.#held.state;
+    return this.lost === undefined ? this.#held.state : 'lost';
   }
 
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs(): number {
-    return this.#held.remainingMs;
+    return this.#held.cancelled === undefined ? this.#held.remainingMs : 0;
   }
 
   /**
@@ -159,13 +196,13 @@ export class Lease implements AsyncDisposable {
    */
   get signal(): AbortSignal {
     this.#held.look();
-    return this.#held.life.signal;
+    return this.#held.signal;
   }
 
   /** How the lease was lost, undefined when it was not. */
   get lost(): LeaseLostError | undefined {
     this.#held.look();
-    return this.#held.lost;
+    return this.#held.lost ?? this.#held.cancelled;
   }
 
   /**

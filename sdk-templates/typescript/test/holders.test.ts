@@ -1,0 +1,176 @@
+// A shutdown keeps a lease until its function has returned (L-108). The broker is real, and the client's clock manual.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
+import { after, type TestContext, test } from 'node:test';
+import { type Client, connect, type Lease, type LeaseLostError } from '@fitzwire/client';
+import { kv } from '@fitzwire/client/kv';
+import { queue } from '@fitzwire/client/queue';
+import { ManualClock } from '@fitzwire/client/testing';
+import { Deferred } from '../src/base/clock.js';
+import { sdkCloseTimeoutMs } from '../src/gen/bounds.js';
+import { startBroker } from './fitzd.js';
+import { engineOf } from './scripted.js';
+
+const broker = await startBroker('fitzd');
+const url = `fitz://${broker.addresses.tcp}`;
+const rival = await connect(url);
+after(() => rival.close().finally(broker.stop));
+
+const ttlMs = 60_000;
+const patienceMs = sdkCloseTimeoutMs / 2;
+const cancelled = { code: 'lease.lost', reason: 'client_closed' };
+const newRoute = (scheme = 'lease'): string => `${scheme}://holders/app/${randomUUID()}`;
+const isHeld = async (route: string): Promise<boolean> => (await rival.lease.query(route)).held;
+
+/** A client whose time passes only by hand, so that a shutdown which waits for its limit never ends. */
+async function service(t: TestContext, closeTimeoutMs = sdkCloseTimeoutMs) {
+  const [clock, events] = [new ManualClock(), new EventEmitter()];
+  const warn = t.mock.method(console, 'warn', () => {});
+  const client = await connect(url, { clock, closeTimeoutMs, hooks: { event: (one) => events.emit(one.name, one) } });
+  return { client, clock, events, warnings: () => warn.mock.calls.map((call) => call.arguments[0]) };
+}
+
+/** Starts a function that holds a lease, and after its cancellation runs `last` until the test lets it return. */
+async function lead(client: Client, last: () => Promise<unknown> | void = () => {}, ttl = ttlMs) {
+  const route = newRoute();
+  const [started, told, finish] = [new Deferred<Lease>(), new Deferred<void>(), new Deferred<void>()];
+  const running = client.lease.run(route, { ttlMs: ttl }, async (lease, signal) => {
+    started.resolve(lease);
+    await once(signal, 'abort');
+    told.resolve();
+    await finish.promise;
+    await last();
+  });
+  running.catch(() => {});
+  return { route, running, lease: await started.promise, told: told.promise, finish: () => finish.resolve() };
+}
+
+for (const way of ['close', 'drain'] as const) {
+  test(`${way} renews a cancelled function's lease until it returns`, async (t) => {
+    const { client, clock, events, warnings } = await service(t, 20_000);
+    const leader = await lead(client, () => {}, 9000);
+    const ended = client[way]();
+    await leader.told;
+    const { state, lost, signal } = leader.lease;
+    assert.deepEqual([state, lost?.reason, signal.reason], ['lost', 'client_closed', lost]);
+    const renewed = once(events, 'fitz.lease.renewed');
+    await clock.pass(4500);
+    await renewed;
+    assert(await isHeld(leader.route));
+    await assert.rejects(client.lease.run(newRoute(), { ttlMs }, assert.fail as never), { code: 'conn.closed' });
+    leader.finish();
+    await assert.rejects(leader.running, cancelled);
+    await ended;
+    assert.deepEqual([await isHeld(leader.route), warnings(), clock.pending], [false, [], 0]);
+  });
+
+  test(`${way} releases the lease of a function that does not return, with a warning`, async (t) => {
+    const { client, clock, warnings } = await service(t);
+    const leader = await lead(client);
+    const ended = client[way]();
+    await leader.told;
+    await clock.pass(patienceMs - 1);
+    assert(await isHeld(leader.route));
+    await clock.pass(1);
+    await ended;
+    const warning = `fitz: lease is released while its function still runs: route="${leader.route}"`;
+    assert.deepEqual([await isHeld(leader.route), warnings()], [false, [warning]]);
+  });
+
+  test(`${way} from inside nested functions waits only for the other holders`, async (t) => {
+    const { client, warnings } = await service(t);
+    const [other, outer, inner] = [await lead(client), newRoute(), newRoute()];
+    const running = client.lease.run(outer, { ttlMs }, () =>
+      client.lease.run(inner, { ttlMs }, () => new Promise(setImmediate).then(() => client[way]())),
+    );
+    await other.told;
+    assert(await isHeld(other.route));
+    other.finish();
+    await assert.rejects(running, cancelled);
+    assert.deepEqual([await isHeld(outer), await isHeld(inner), warnings()], [false, false, []]);
+  });
+
+  test(`a function that ${way} has cancelled can close the client too`, async (t) => {
+    const { client, warnings } = await service(t);
+    const leader = await lead(client, () => client.close());
+    leader.finish();
+    await client[way]();
+    assert.deepEqual(warnings(), []);
+  });
+
+  test(`${way} ends the wait of a function that has no lease yet`, async (t) => {
+    const { client } = await service(t);
+    const [leader, taken] = [await lead(client), newRoute()];
+    await using _ = await rival.lease.acquire(taken, { ttlMs });
+    const waiting = [leader.route, taken].map((route) =>
+      assert.rejects(client.lease.run(route, { ttlMs }, assert.fail as never), { code: 'conn.closed' }),
+    );
+    await client.lease.query(taken);
+    const ended = client[way]();
+    await Promise.all(waiting);
+    leader.finish();
+    await ended;
+  });
+}
+
+test('close releases a bare lease while it waits for a function', async (t) => {
+  const { client } = await service(t);
+  const [leader, bare] = [await lead(client), await client.lease.acquire(newRoute(), { ttlMs })];
+  const closed = client.close();
+  await using _ = await rival.lease.acquire(bare.route, { ttlMs });
+  assert(await isHeld(leader.route));
+  leader.finish();
+  await closed;
+});
+
+test('a drain cancels a leader after the handlers, and takes its last write', async (t) => {
+  const { client } = await service(t);
+  const [keys, jobs] = [newRoute('kv'), newRoute('queue')];
+  const leader = await lead(client, () => kv(client).put(keys, 'last', 'written'));
+  const [handling, finish] = [new Deferred<AbortSignal>(), new Deferred<void>()];
+  await queue(client).send(jobs, '');
+  await queue(client).consume(jobs, () =>
+    client.lease.run(newRoute(), { ttlMs }, (_, signal) => {
+      handling.resolve(signal);
+      return finish.promise;
+    }),
+  );
+  const handlerSignal = await handling.promise;
+  const drained = client.drain();
+  await client.lease.query(leader.route);
+  assert.deepEqual([handlerSignal.aborted, leader.lease.state], [false, 'held']);
+  finish.resolve();
+  await leader.told;
+  leader.finish();
+  await assert.rejects(leader.running, cancelled);
+  await drained;
+  assert.equal(new TextDecoder().decode(await kv(rival).get(keys, 'last')), 'written');
+});
+
+test('a drain with a signal waits until that aborts, and then continues as a close', async (t) => {
+  const { client, clock, warnings } = await service(t);
+  const [leader, limit] = [await lead(client), new AbortController()];
+  const drained = client.drain({ signal: limit.signal });
+  await clock.pass(patienceMs + 1);
+  limit.abort();
+  await assert.rejects(drained, { name: 'AbortError' });
+  assert(await isHeld(leader.route));
+  await clock.pass(patienceMs);
+  await client.close();
+  assert.deepEqual([await isHeld(leader.route), warnings().length], [false, 1]);
+});
+
+test('a loss during the wait is signalled, and ends the wait', async (t) => {
+  const { client, events, warnings } = await service(t);
+  const leader = await lead(client);
+  const reasons: string[] = [];
+  events.on('fitz.lease.lost', ({ error }: { error: LeaseLostError }) => reasons.push(error.reason));
+  const drained = client.drain();
+  await leader.told;
+  engineOf(client).live?.end(new Error('cut'));
+  await drained;
+  leader.finish();
+  await assert.rejects(leader.running, { reason: 'disconnected' });
+  assert.deepEqual([reasons, warnings()], [['client_closed', 'disconnected'], []]);
+});
