@@ -5680,6 +5680,8 @@ async function closeOnce(engine) {
     const confirmed = Promise.all([released2, keys3, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
     await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
+    const announced = queuesOf(engine)?.announceClosing(session);
+    if (announced !== void 0) await until(session, end - engine.clock.now(), announced);
   }
   queuesOf(engine)?.closeOutboxes(closed);
   const stopped = engine.stop(closed);

@@ -97,6 +97,8 @@ async function closeOnce(engine: Engine): Promise<void> {
     const confirmed = Promise.all([released, keys, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
     await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
+    const announced = queuesOf(engine)?.announceClosing(session);
+    if (announced !== undefined) await until(session, end - engine.clock.now(), announced);
   }
   queuesOf(engine)?.closeOutboxes(closed);
   const stopped = engine.stop(closed);

@@ -3,7 +3,8 @@
 import type { FitzError } from '../base/error.js';
 import type { Service } from '../core/service.js';
 import { decode, type Session } from '../core/session.js';
-import { queueRecall } from '../gen/queue.js';
+import { queueClosing, queueRecall } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 
 /** A consumer that can hold a message. */
 export interface Serving {
@@ -40,6 +41,8 @@ export class QueueService implements Service {
   readonly outboxLosses: Record<'unknown' | 'unsent' | 'dropped', number> = { unknown: 0, unsent: 0, dropped: 0 };
   /** Why outboxes take no more messages. */
   finishing: FitzError | undefined;
+  /** Whether the program has called `receive`. */
+  hasReceived = false;
 
   opened(): void {
     this.#sessionChanged();
@@ -64,6 +67,16 @@ export class QueueService implements Service {
   drainOutboxes(reason: FitzError): Promise<unknown> {
     this.finishing ??= reason;
     return Promise.all([...this.outboxes].map((outbox) => outbox.drain(reason)));
+  }
+
+  /**
+   * Tells the broker that the client closes in good order, so that the session's end frees the jobs from `receive`
+   * (Q-58). Undefined: there is nothing to tell. It never rejects: after a failure the reservations expire.
+   */
+  announceClosing(session: Session): Promise<unknown> | undefined {
+    const open = session.over === undefined && !session.warned;
+    if (!this.hasReceived || !open || !session.offers(Capability.orderlyClose)) return undefined;
+    return session.exchange(queueClosing, {}, undefined, { priority: true }).catch(() => {});
   }
 
   /** Abandons the messages that outboxes still hold. */

@@ -58,7 +58,8 @@ export class QueueClient extends QueueMethods {
 
   /**
    * Reserves the next messages of the queues that match a selector. It returns none when the wait is over. The caller
-   * completes each message, and extends it when the work takes longer; `consume` does both.
+   * completes each message, and extends it when the work takes longer; `consume` does both. Closing the client frees
+   * the messages that have no outcome.
    */
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
     checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#engine);
@@ -69,7 +70,8 @@ export class QueueClient extends QueueMethods {
       units('waitMs', waitMs, secondMs);
       checkSubject(queueReceive, selector);
       reservationOf(reservationMs);
-      this.#engine.service(QueueService); // or the recall of a received message would count as an unknown record
+      // Without the service, the recall of a received message would also count as an unknown record.
+      this.#engine.service(QueueService).hasReceived = true;
       // A wait that is longer than one request can have takes several (Q-31).
       for (let left = waitMs; ; ) {
         const session = await this.#engine.ready(signal);
