@@ -129,7 +129,7 @@ test('concurrent waits take turns after a concurrent step, and none is an unhand
     assert.deepEqual([await suspendedAt(), asked], [name, 1]);
     await signal(name);
   }
-  assert.deepEqual([text((await finished()).result), reports], ['a,1,b,c,a', []]);
+  assert.deepEqual([text((await finished()).result), reports], ['a,1,b,c,a', ['fitz.queue.step_repeated']]);
 });
 
 test('a concurrent wait does not hide the error of a step', async (t) => {
@@ -267,7 +267,8 @@ test('typed steps, signals and results', async (t) => {
   });
   const id = await orders.send('tea');
   await orders.setStep(id, 'tip', null);
-  assert.deepEqual([(await orders.wait(id, waitMs)).result, reports], [[5, [3, 4], { value: null }, 'timed out'], []]);
+  assert.deepEqual((await orders.wait(id, waitMs)).result, [5, [3, 4], { value: null }, 'timed out']);
+  assert.deepEqual(reports, ['fitz.queue.step_repeated']); // the wait for "charge"
 });
 
 /** A scripted broker with one job, which notes the outcomes that it gets. */

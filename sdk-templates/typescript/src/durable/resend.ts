@@ -2,10 +2,10 @@
 
 import { underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
-import { changed, isLost } from '../base/failures.js';
+import { changed, codeOf, isLost } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
-import { queueKeyedResendMs } from '../gen/defaults.js';
+import { queueKeyedResendMs, retryBackoff } from '../gen/defaults.js';
 
 /** Is `ask` for an idempotent request. */
 export function askResending<Q, A>(
@@ -16,6 +16,33 @@ export function askResending<Q, A>(
   signal: AbortSignal | undefined,
 ): Promise<A> {
   return engine.operation(op, route, () => exchangeKeyed(engine, op, make(), signal));
+}
+
+/**
+ * Is `exchangeKeyed` that outlasts any outage, until `cancelled` aborts. The first attempt ignores that signal, and an
+ * error response ends the attempts, so that a full quota stalls nothing in silence (Q-155).
+ */
+export async function exchangeUntil<Q, A>(
+  engine: Engine,
+  op: Operation<Q, A>,
+  request: Q,
+  cancelled: () => AbortSignal,
+): Promise<A> {
+  let signal: AbortSignal | undefined;
+  let unanswered: unknown;
+  for (let failures = 0; ; failures++) {
+    try {
+      if (signal !== undefined) await engine.pause(engine.delay(retryBackoff, failures - 1), signal);
+      return await exchangeKeyed(engine, op, request, signal);
+    } catch (error) {
+      if (signal?.aborted) throw unanswered;
+      const code = codeOf(error);
+      if (!isLost(error) && code !== 'request.timeout' && code !== 'request.overload') throw error;
+      // The result of the whole stays unknown, even if a later attempt was not sent.
+      if (!(unanswered instanceof FitzError && unanswered.outcome === 'unknown')) unanswered = error;
+      signal ??= cancelled();
+    }
+  }
 }
 
 /** Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does. */

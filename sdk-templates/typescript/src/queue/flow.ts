@@ -1,15 +1,15 @@
-// The checkpoints and waits of one delivery (Q-150 to Q-152). The broker holds their state.
+// The checkpoints and waits of one delivery (Q-150 to Q-152, Q-155). The broker holds their state.
 
 import { Deferred, nextTurn, orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
-import { codeOf, failure, invalid, named } from '../base/failures.js';
+import { codeOf, failure, invalid, isTransient, named } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import { isOutsideScope, runInScope } from '../base/scope.js';
 import type { Engine } from '../core/engine.js';
 import { ask, checked, copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { paged } from '../core/pages.js';
-import { exchangeKeyed } from '../durable/resend.js';
+import { exchangeKeyed, exchangeUntil } from '../durable/resend.js';
 import { queueResultBytesMax } from '../gen/bounds.js';
 import {
   QueueAwaitState,
@@ -25,6 +25,7 @@ import {
 import { decodeQueueStepJob, type QueueStepJob } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
 import type { Handling, QueueMessage } from './message.js';
+import { StepHistory } from './step_history.js';
 
 /** How long a failed handler's steps may still run. The handler may have failed because one of them hangs. */
 const failureJoinMs = 30_000;
@@ -53,30 +54,53 @@ export class Flow {
   readonly #engine: Engine;
   readonly #message: QueueMessage;
   readonly #holder: Holder;
+  readonly #handling: Handling | undefined;
+  readonly #history: StepHistory | undefined; // only in a handler
   readonly #steps: Set<Promise<void>> = new Set(); // the ends of the calls of `step` in flight
   readonly #started: Set<Promise<void>> = new Set(); // those whose function was called
   #latest: Promise<unknown> = Promise.resolve(); // of the AWAITs, which are sent one at a time; it never rejects
   #suspension: unknown;
   #failed = false; // the handler has thrown
 
-  constructor(engine: Engine, message: QueueMessage, holder: Holder) {
+  constructor(engine: Engine, message: QueueMessage, holder: Holder, handling: Handling | undefined) {
     this.#engine = engine;
     this.#message = message;
     this.#holder = holder;
+    this.#handling = handling;
+    this.#history = handling && new StepHistory(handling);
+  }
+
+  /** Throws if another step is interrupted. After a failure or a suspension no step begins anyway. */
+  admit(name: string): void {
+    if (!this.#failed && this.#suspension === undefined) this.#history?.admit(name);
+  }
+
+  /** Awaits a request of a step, and notes if an outage or the handler's cancellation interrupts it. */
+  async #watch<T>(name: string, request: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    try {
+      return await request;
+    } catch (error) {
+      const cutShort = this.#holder.cancelled && (signal?.aborted || codeOf(error) === 'conn.closed');
+      if (cutShort || isTransient(error)) this.#history?.interrupted(name, error);
+      throw error;
+    }
   }
 
   /** Checks a new call, and returns the fields that name its step. */
   #keyOf(name: string): { route: string; messageId: bigint; name: string } {
     if (typeof name !== 'string' || name === '') throw invalid("a step's name must be a string that is not empty");
     this.#engine.require(Capability.flows);
+    this.admit(name);
     this.#holder.checkUnsettled(false);
+    this.#history?.called(name);
     return { route: this.#message.route, messageId: this.#message.id, name };
   }
 
-  /** Throws if the delivery has got an outcome during a call. */
-  #checkStillOpen(): void {
+  /** Throws if the delivery has got an outcome during a call, or another step was interrupted. */
+  #checkStillOpen(name: string): void {
     if (this.#suspension !== undefined) throw this.#suspension;
     if (this.#failed) throw failure('handle.stale', 'the handler has failed');
+    this.admit(name);
     this.#holder.checkUnsettled(false);
   }
 
@@ -95,11 +119,15 @@ export class Flow {
     const end = new Deferred<void>();
     this.#steps.add(end.promise);
     try {
-      const stored = await this.#read(name, fn, signal);
-      if (stored !== undefined) return stored;
-      this.#started.add(end.promise);
-      // The value is stored even after an abort, because the work is done.
-      return await orAbort(this.#store(name, (await runInScope(this, fn)) ?? ''), signal);
+      let value = await this.#read(name, fn, signal);
+      if (value === undefined) {
+        this.#started.add(end.promise);
+        const returned = await this.#run(name, fn);
+        // The value is stored even after an abort, because the work is done.
+        value = await this.#watch(name, orAbort(this.#store(name, returned), signal), signal);
+      }
+      this.#history?.returned(name);
+      return value;
     } finally {
       this.#steps.delete(end.promise);
       this.#started.delete(end.promise);
@@ -114,23 +142,47 @@ export class Flow {
       checkFunction(fn);
       return this.#keyOf(name);
     });
-    const [step] = (await ask(this.#engine, queueSteps, route, () => key, signal)).steps;
+    const [step] = (
+      await this.#watch(
+        name,
+        ask(this.#engine, queueSteps, route, () => key, signal),
+        signal,
+      )
+    ).steps;
     if (step?.value !== undefined) return step.value;
     return checked('queue.steps', route, () => {
       if (step !== undefined && (step.jobs > 0 || step.state !== QueueStepState.open)) throw notACheckpoint(name);
-      this.#checkStillOpen();
+      this.#checkStillOpen(name);
+      if (!this.#holder.cancelled) return undefined;
       // Another worker may be running this step.
-      if (this.#holder.cancelled) throw failure('handle.stale', 'the handler was cancelled');
-      return undefined;
+      const error = failure('handle.stale', 'the handler was cancelled');
+      this.#history?.interrupted(name, error);
+      throw error;
     });
+  }
+
+  /** Calls a step's function. One that ends with its handler's cancellation or suspension has not failed. */
+  async #run(name: string, fn: StepFunction): Promise<Uint8Array | string> {
+    this.#history?.functionBegins(name);
+    try {
+      const returned = await runInScope(this, fn);
+      this.#history?.functionEnded(name, false);
+      return returned ?? '';
+    } catch (error) {
+      if (!this.#holder.cancelled) this.#history?.functionEnded(name, true);
+      throw error;
+    }
   }
 
   async #store(name: string, returned: Uint8Array | string): Promise<Uint8Array> {
     const { route, id: messageId } = this.#message;
+    const [engine, handling] = [this.#engine, this.#handling];
     try {
-      return await this.#engine.operation(queueSetStep, route, async () => {
+      return await engine.operation(queueSetStep, route, async () => {
         const request = { route, messageId, name, value: checkedValue(name, returned) };
-        const { value, timedOut } = await exchangeKeyed(this.#engine, queueSetStep, request, undefined);
+        const { value, timedOut } = await (handling === undefined
+          ? exchangeKeyed(engine, queueSetStep, request, undefined)
+          : exchangeUntil(engine, queueSetStep, request, () => handling.cancellation));
         if (timedOut) throw notACheckpoint(name);
         return value;
       });
@@ -155,8 +207,11 @@ export class Flow {
       this.#latest = answered.catch(() => {});
       return answered;
     });
-    this.waits = Promise.allSettled([this.waits, waiting]);
-    return await waiting;
+    const watched = this.#watch(name, waiting, signal);
+    this.waits = Promise.allSettled([this.waits, watched]);
+    const value = await watched;
+    this.#history?.returned(name);
+    return value;
   }
 
   /**
@@ -175,7 +230,7 @@ export class Flow {
 
   async #await(request: QueueAwaitStepRequest, signal: AbortSignal | undefined): Promise<Uint8Array | undefined> {
     const { route, name } = request;
-    checked('queue.await_step', route, () => this.#checkStillOpen());
+    checked('queue.await_step', route, () => this.#checkStillOpen(name));
     signal?.throwIfAborted();
     this.#holder.setAwaiting(true);
     try {
@@ -204,7 +259,10 @@ export class Flow {
       const stale = codeOf(error) === 'queue.inflight_expired' || codeOf(error) === 'queue.message_not_found';
       if (stale || signal?.aborted || !(error instanceof FitzError) || error.outcome === 'unknown') {
         this.ended = true;
-        this.#holder.releaseInDoubt();
+        // A release has no backoff, so a handler that always cancels its wait would run forever.
+        const byHandler = !stale && signal?.aborted && !this.#holder.cancelled;
+        if (byHandler && this.#handling !== undefined) this.#handling.failCancelledWait(waitCancelled(request.name));
+        else this.#holder.releaseInDoubt();
       }
       if (stale) return undefined;
       throw error;
@@ -226,6 +284,10 @@ function checkedValue(name: string, returned: Uint8Array | string): Uint8Array {
   const value = copyOf(returned, what);
   if (value.length <= queueResultBytesMax) return value;
   throw invalid(`${what} has ${value.length} bytes, but at most ${queueResultBytesMax} fit (queue_result_bytes_max)`);
+}
+
+function waitCancelled(name: string): Error {
+  return new Error(`the handler cancelled its wait for step ${quote(name)}; use the wait's timeout instead`);
 }
 
 function notACheckpoint(name: string): FitzError {

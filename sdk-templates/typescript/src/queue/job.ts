@@ -1,9 +1,9 @@
 import { Deferred, lookFirst } from '../base/clock.js';
-import { failure } from '../base/failures.js';
+import { codeOf, failure } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { handleTraced } from '../durable/propagation.js';
-import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
+import { queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import type { Alarm } from './alarm.js';
 import type { Handling, QueueMessage } from './message.js';
@@ -12,6 +12,7 @@ import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
 import { type Reporter, reasonOf, reportHandler } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement, unstartedRelease } from './settle.js';
+import type { StepWarning } from './step_history.js';
 
 /**
  * Handles one message. When it returns, the message is completed. When it throws, the attempt fails with the error's
@@ -48,6 +49,12 @@ export interface Workshop {
   readonly alarm: Alarm;
   /** Is called when a handler pauses a group, or with an empty group the whole queue. */
   readonly paused: (route: string, group: string) => void;
+}
+
+/** Why a delivery ends with a snooze: a call was rejected after this error had interrupted a step. */
+interface Postponement {
+  readonly cause: unknown;
+  reported: boolean;
 }
 
 /** The start of an arrow function whose parameters have no defaults and no rest. */
@@ -92,6 +99,9 @@ export class Job implements Handling {
   #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
   #suspended = false; // a wait has ended the delivery, so the end of the handler is not reported
+  #waitCancelled = false; // by the handler, which has failed the attempt, so its end is not reported again
+  #postponed: Postponement | undefined;
+  #cancellation: AbortController | undefined; // made on first use
   #begun = false; // the handler was called, or its large body was asked for
   #fetching = false; // the handler has not been called, because its large body is still missing
   #settledBy: 'handler' | 'consumer' | undefined;
@@ -124,6 +134,7 @@ export class Job implements Handling {
       await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
       if (this.message.waits !== undefined) await this.message.waits; // a completion would remove a suspended job
+      if (this.#postponed !== undefined && !this.cancelled) await this.message.finishSteps();
       this.#detectStall(engine.clock.now());
       this.#returned();
     } catch (error) {
@@ -145,6 +156,7 @@ export class Job implements Handling {
 
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
   #returned(): void {
+    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
     if (this.#settledBy === 'handler') return;
     const { signalled, completeOnReturn } = this.#shop;
     if (this.#state === 'running' || !signalled || completeOnReturn) this.#deliver(this.message.completion);
@@ -152,11 +164,21 @@ export class Job implements Handling {
   }
 
   #threw(error: unknown): void {
-    if (this.#suspended) return;
+    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
+    if (this.#suspended || this.#waitCancelled) return;
     if (this.#fetching) this.#failFetch(error);
     else if (this.#state === 'running') this.#fail(error, reasonOf(error));
     else if (this.#state === 'timed out') this.#failByTimeout();
     else if (this.#state === 'cancelled' && this.#settledBy !== 'handler') this.#interrupted(error, false);
+  }
+
+  /** Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. */
+  #snooze(postponed: Postponement): void {
+    if (this.#settledBy === undefined) {
+      this.#deliver(settlementOf(this.message.delivery, QueueOutcome.snooze, '', BigInt(queueStepPauseMs)));
+    }
+    if (!postponed.reported) this.reportFailure(postponed.cause);
+    postponed.reported = true; // an overdue handler may still return
   }
 
   /** Settles a message whose body has not arrived, without using an attempt (T-46). */
@@ -188,11 +210,16 @@ export class Job implements Handling {
   }
 
   #end(): void {
-    this.#state = 'ended';
+    this.#stopRunning('ended');
     this.#renewal.stop();
     if (this.#life === undefined) return;
     handlerEnded ??= new DOMException('the handler has ended', 'AbortError');
     this.#life.abort(handlerEnded);
+  }
+
+  #stopRunning(state: 'cancelled' | 'timed out' | 'ended'): void {
+    this.#state = state;
+    this.#cancellation?.abort();
   }
 
   #call(): unknown {
@@ -310,6 +337,33 @@ export class Job implements Handling {
     return this.#state !== 'running';
   }
 
+  get cancellation(): AbortSignal {
+    this.#cancellation ??= new AbortController();
+    if (this.cancelled) this.#cancellation.abort();
+    return this.#cancellation.signal;
+  }
+
+  postpone(cause: unknown): void {
+    if (this.#settledBy !== 'handler') this.#postponed ??= { cause, reported: false };
+  }
+
+  warn(name: StepWarning, describe: () => string): void {
+    this.#shop.reporter.reportOnce(name, this.message, describe);
+  }
+
+  failCancelledWait(error: Error): void {
+    if (this.#settledBy !== undefined || this.#postponed !== undefined) return;
+    const { message } = this;
+    const report = (): void => reportHandler(this.#shop.engine, message, error);
+    this.#waitCancelled = true;
+    this.#settleByHandler();
+    const retry = settlementOf(message.delivery, QueueOutcome.retry, error.message);
+    // A stale retry means that the wait has suspended the job after all.
+    this.#shop.outcomes.settle(this.#session, message.route, retry).then(report, (problem: unknown) => {
+      if (codeOf(problem) !== 'handle.stale') report();
+    });
+  }
+
   setAwaiting(awaiting: boolean): void {
     this.#renewal.committing = awaiting || this.#commit !== undefined;
   }
@@ -322,6 +376,7 @@ export class Job implements Handling {
   }
 
   releaseInDoubt(): void {
+    if (this.#postponed !== undefined) return; // its snooze completes no suspended job either
     this.release();
     this.#settleByHandler();
   }
@@ -329,7 +384,8 @@ export class Job implements Handling {
   /** Throws if the delivery has an outcome. A running handler's success still wins over the consumer's retry. */
   checkUnsettled(completes: boolean): void {
     const wins = completes && this.#settledBy === 'consumer' && this.#state !== 'ended';
-    if ((this.#settledBy !== undefined && !wins) || this.#commit !== undefined) throw reservationEnded();
+    const settled = (this.#settledBy !== undefined && !wins) || this.#postponed !== undefined;
+    if (settled || this.#commit !== undefined) throw reservationEnded();
   }
 
   #settleByHandler(): void {
@@ -343,7 +399,7 @@ export class Job implements Handling {
     if (this.#state === 'ended') return;
     this.#detectStall(now);
     if (this.#state === 'running' && now >= this.#limitAt) {
-      this.#state = 'timed out';
+      this.#stopRunning('timed out');
       this.#limitAt += queueTimeoutGraceMs;
       this.#life?.abort(this.#timeout());
     }
@@ -367,7 +423,7 @@ export class Job implements Handling {
   #cancel(why: string): void {
     this.#renewal.stop();
     if (this.#state !== 'running') return;
-    this.#state = 'cancelled';
+    this.#stopRunning('cancelled');
     this.#limitAt += queueTimeoutGraceMs; // it can still become overdue
     this.#starting?.resolve();
     this.#life?.abort(new DOMException(why, 'AbortError'));
@@ -379,6 +435,7 @@ export class Job implements Handling {
 
   #failByTimeout(): void {
     if (this.#suspended) return;
+    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
     const error = this.#timeout();
     if (this.#fetching) this.#failFetch(error);
     else this.#fail(error, error.message);

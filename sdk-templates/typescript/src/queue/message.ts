@@ -33,6 +33,7 @@ import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '
 import { checkWaitOptions, Flow, type Holder, quietly, type StepFunction, stepJobs, type WaitOptions } from './flow.js';
 import { releaseDeliveries } from './release.js';
 import { checkResult, completionOf, reservationEnded, sendSettle, settlementOf } from './settle.js';
+import type { StepSupervisor } from './step_history.js';
 
 /** What one TAKE asks for. */
 export interface Wanted {
@@ -74,7 +75,7 @@ export interface PauseOptions extends CallOptions {
 }
 
 /** The consumer's side of a message that has a handler. */
-export interface Handling {
+export interface Handling extends StepSupervisor {
   /** Delivers an outcome that the handler chose, and returns once it is durable. */
   settle(settlement: QueueSettlement): Promise<void>;
   /** Runs a commit that completes the message. `apply` calls `settled` when the message is known to be gone. */
@@ -85,12 +86,16 @@ export interface Handling {
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
   readonly cancelled: boolean;
+  /** Aborts when `cancelled` becomes true. */
+  readonly cancellation: AbortSignal;
   /** Notes whether a wait is in flight, which may be why a renewal is rejected. */
   setAwaiting(awaiting: boolean): void;
   /** Cancels the handler of a job that waits in the broker (Q-151). */
   suspend(reason: unknown): void;
   /** Releases the message after a wait without an answer, so that the handler cannot complete it (Q-152). */
   releaseInDoubt(): void;
+  /** Fails the attempt, because the handler has cancelled a wait that may have suspended the job (Q-152). */
+  failCancelledWait(error: Error): void;
 }
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
@@ -418,8 +423,10 @@ export class QueueMessage {
    * Returns the option `parent` that makes the jobs of one send or commit this job's step `name`. If the step exists,
    * that send stores nothing, so a handler that runs again sends no child twice. For the same reason, each send of a
    * loop needs a name of its own. After a suspension it throws `handle.stale`, so that a `catch` sends no children.
+   * So it does while another step is interrupted: see `step`.
    */
   asParent(name: string): QueueParent {
+    this.#flow?.admit(name);
     if (this.#flow?.ended) throw reservationEnded();
     return stringifiable(this.#session.engine, { route: this.route, id: this.id, step: name });
   }
@@ -434,6 +441,11 @@ export class QueueMessage {
    * A value above 16 KiB (queue_result_bytes_max) rejects with `config.invalid`, and a step beyond queue_steps_max with
    * `queue.bad_request`. If either escapes a handler, its job becomes a dead letter, because a retry would repeat the
    * work and fail again.
+   *
+   * In a handler, the value is resent after an outage until the handler is cancelled. A step whose request fails with
+   * a transient error, or with the handler's cancellation, is interrupted. Until the same name succeeds, `step`, `wait`,
+   * `sleep` and `asParent` fail with `handle.stale` for any other name. After such a failure the job is redelivered in
+   * 5 s (queue_step_pause) without using an attempt, whatever the handler does.
    */
   step(name: string, fn: StepFunction, options: CallOptions = {}): Promise<Uint8Array> {
     return quietly(this.#steps.step(name, fn, signalOf(options, this.#session.engine)));
@@ -446,7 +458,7 @@ export class QueueMessage {
    * `job.suspended`, which a handler should let pass. Its signal aborts, and it later runs again from the top.
    *
    * Calls of `step` in the same `Promise.all` finish first. Concurrent waits run one after another, so they cannot be
-   * raced.
+   * raced. A handler that aborts a wait in flight fails its attempt: use `timeoutMs`.
    */
   wait(name: string, options: WaitOptions = {}): Promise<Uint8Array | undefined> {
     checkOptions(options, ['timeoutMs', 'signal'], this.#session.engine);
@@ -473,7 +485,7 @@ export class QueueMessage {
   }
 
   get #steps(): Flow {
-    this.#flow ??= new Flow(this.#session.engine, this, this.#handling ?? this.#receiver());
+    this.#flow ??= new Flow(this.#session.engine, this, this.#handling ?? this.#receiver(), this.#handling);
     return this.#flow;
   }
 

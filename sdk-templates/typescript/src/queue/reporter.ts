@@ -15,6 +15,9 @@ const texts = {
   'fitz.queue.stuck': 'queue consumer is stuck: every handler is overdue',
   'fitz.queue.consumer_failed': 'queue consumer stopped',
   'fitz.queue.request_failed': 'queue request failed',
+  'fitz.queue.step_repeated': 'step name is used twice; the second use returns the first result',
+  'fitz.queue.step_after_failure':
+    'step begins after another failed; a retry runs the failed step again, so return its failure as a value',
   'fitz.outbox.resent': 'outbox resends messages that may already be stored',
   'fitz.outbox.abandoned': 'outbox abandoned messages',
 } as const;
@@ -26,6 +29,7 @@ export class Reporter {
   readonly #engine: Engine;
   readonly #kinds: Map<Warning['name'], { readonly route: string; readonly nextAt: number; omitted: number }> =
     new Map();
+  readonly #reportedOnce: Set<Warning['name']> = new Set();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -45,6 +49,13 @@ export class Reporter {
     }
     this.#kinds.set(name, { route, nextAt: now + queueLogIntervalMs, omitted: 0 });
     log(warning, kind?.omitted ?? 0, message);
+  }
+
+  /** Reports the first warning of its kind, and no later one. */
+  reportOnce(name: Warning['name'], message: QueueMessage, describe: () => string): void {
+    if (this.#reportedOnce.has(name)) return;
+    this.#reportedOnce.add(name);
+    this.report({ name, route: message.route, error: new Error(`job ${message.id}: ${describe()}`) }, message);
   }
 
   /** Logs how many records were omitted since the last one of each kind. */
