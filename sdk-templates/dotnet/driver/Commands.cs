@@ -53,7 +53,8 @@ internal static partial class Commands
 
         ["client.connect"] = ConnectAsync,
         ["client.status"] = Answer(call => Status(call.Client.Status)),
-        ["client.drain"] = Done(call => call.Client.DrainAsync(call.CancellationToken)),
+        // The command has no time limit, which a token would be.
+        ["client.drain"] = Done(call => call.Client.DrainAsync().WaitAsync(call.CancellationToken)),
         ["client.close"] = Done(async call =>
         {
             await call.Client.DisposeAsync();

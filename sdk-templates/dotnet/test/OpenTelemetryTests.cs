@@ -89,6 +89,26 @@ public sealed class OpenTelemetryTests : IDisposable
     }
 
     [Fact]
+    public async Task AnOptionLeavesTheRouteOutOfEveryName()
+    {
+        await using FitzClient client =
+            await FitzClient.ConnectAsync(new FitzClientOptions { Url = _broker.Url, OmitRouteInSpanNames = true });
+        _spans.Clear();
+        await client.Queue.SendAsync(Jobs, "tea");
+        await Assert.Single(await client.Queue.ReceiveAsync(Jobs)).CompleteAsync();
+        await client.Queue.SendAsync(Jobs, "milk");
+        var handled = new Deferred();
+        await client.Queue.ConsumeAsync(Jobs, (_, _) => Task.FromResult(handled.TrySetResult()));
+        await handled.Task.WaitAsync(Patience);
+        await client.DrainAsync();
+
+        Assert.Equal(
+            ["fitz.queue.send", "fitz.queue.receive", "fitz.queue.complete", "fitz.queue.send", "fitz.queue.process"],
+            Spans().Select(span => span.DisplayName));
+        Assert.All(Spans(), span => Assert.Equal(Jobs, span.GetTagItem(DestinationAttribute)));
+    }
+
+    [Fact]
     public async Task OneTraceRunsThroughARetryACallAndAStream()
     {
         await using FitzClient client = await FitzClient.ConnectAsync(_broker.Url);

@@ -90,7 +90,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         _schedule = new(engine);
     }
 
-    private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
+    internal Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
 
     /// <summary>Makes an engine with the services of all domains.</summary>
     internal static Engine NewEngine(FitzClientOptions options) =>
@@ -109,6 +109,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         new Holds(engine),
         new Coverage(engine),
         new StaleMessages(),
+        new OrderlyClose(engine),
         new Consumers(),
         new Outboxes(engine),
         new Link(engine),
@@ -268,17 +269,26 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     });
 
     /// <summary>
-    /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
-    /// begins, which fails with <see cref="ConnectionClosedException"/>; what is running is waited for, transactions
-    /// and transfers too, but no acquire in line and no receive that waits. When the caller cancels, what is still
-    /// running is given up.
+    /// Closes the client in order: its workers and consumers are drained, the functions that hold leases are cancelled
+    /// and awaited, and its outboxes are emptied; then nothing new begins, which fails with
+    /// <see cref="ConnectionClosedException"/>; what is running is waited for, transactions and transfers too, but no
+    /// acquire in line and no receive that waits. When the caller cancels, what is still running is given up.
     /// </summary>
+    /// <remarks>
+    /// A cancelled function of <c>Lease.RunAsync</c> keeps its lease and can use the client until it returns, or until
+    /// the caller cancels. With a token that cannot be cancelled, it has a quarter of the close timeout.
+    /// </remarks>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
 
+    /// <inheritdoc cref="Shutdown.StopWithHostAsync"/>
+    internal Task StopWithHostAsync(CancellationToken cancellationToken) =>
+        _engine?.Loop.CallAsync(() => _shutdown!.StopWithHostAsync(cancellationToken)) ?? Task.CompletedTask;
+
     /// <summary>
-    /// Lets the client's consumers and workers run until SIGTERM or Ctrl-C, and then is <see cref="DrainAsync"/>. A
-    /// second signal closes the client at once. The signals are handled only during this call.
+    /// Lets the client's consumers and workers run until SIGTERM, Ctrl-C or, on Windows, Ctrl-Break, and then is
+    /// <see cref="DrainAsync"/>. A second signal closes the client at once. The signals are handled only during this
+    /// call.
     /// </summary>
     /// <remarks>
     /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
@@ -293,8 +303,12 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// Releases every lease and held key of the client, ends its subscriptions and its session, and waits for that, all
     /// within the close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are
     /// cancelled, and the messages of consumers are released without using an attempt. A connected client flushes its
-    /// outboxes, and messages that remain in them are logged.
+    /// outboxes, and messages that remain in them are logged. Received jobs without an outcome are freed.
     /// </summary>
+    /// <remarks>
+    /// A function of <c>Lease.RunAsync</c> is cancelled, and keeps its lease until it returns. After a quarter of the
+    /// close timeout the lease is released anyway, with a warning. A function that calls this is not awaited.
+    /// </remarks>
     public virtual async ValueTask DisposeAsync()
     {
         if (_engine is not null) await _engine.Loop.Do(_shutdown!.CloseAsync).ConfigureAwait(Loop.IsCurrent);

@@ -16,6 +16,9 @@ internal sealed class Shutdown(Engine engine)
     private readonly Link _transfers = engine.State<Link>();
     private Task? _closing;
 
+    /// <summary>How long a close waits for cancelled handlers, and for the functions that hold leases.</summary>
+    private TimeSpan Patience => engine.Options.CloseTimeout / 4;
+
     /// <summary>
     /// Finishes the work of a session that the broker will close, within its grace period. Queue handlers are not
     /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38).
@@ -56,6 +59,7 @@ internal sealed class Shutdown(Engine engine)
     /// <summary>Closes the client when no call waits for an answer any more.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
+        using IDisposable exempt = _leases.Scopes.ExemptCaller();
         // Workers and consumers first, because their handlers may need the client.
         var stop = new Life();
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, () => stop.End());
@@ -69,6 +73,7 @@ internal sealed class Shutdown(Engine engine)
             foreach (Task one in drained) await one.Quietly();
         }
         await _clock.OrCancelled(delivered, stop.Token).Quietly();
+        await StopLeaseHoldersAsync(cancellationToken); // before the outboxes, which may get a last message
         await _outboxes.EmptyAsync(stop.Token).Quietly();
         RejectNewWork();
         engine.SetStatus(ConnState.Draining);
@@ -82,9 +87,28 @@ internal sealed class Shutdown(Engine engine)
         await _clock.OrCancelled(CloseAsync(), cancellationToken);
     }
 
+    /// <summary>Is the step of a drain that stops the functions that hold leases, for a host that stops.</summary>
+    public async Task StopWithHostAsync(CancellationToken cancellationToken)
+    {
+        if (_leases.Scopes.IsEmpty) return; // the program may go on using its client
+        using IDisposable exempt = _leases.Scopes.ExemptCaller();
+        await StopLeaseHoldersAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Cancels the functions that hold leases, and waits for them while they can use the client. The caller's token is
+    /// the time limit, after which the close takes over. Without one they get the time that a close gives (L-108).
+    /// </summary>
+    private async Task StopLeaseHoldersAsync(CancellationToken cancellationToken)
+    {
+        _leases.Scopes.Cancel();
+        await _leases.Scopes.WaitAsync(cancellationToken.CanBeCanceled ? null : Patience, cancellationToken).Quietly();
+    }
+
     /// <summary>Releases every lease and held key, and ends everything.</summary>
     public Task CloseAsync()
     {
+        _leases.Scopes.ExemptCaller(); // for good, and also if another caller has begun the close
         return _closing ??= EndAsync();
 
         async Task EndAsync()
@@ -92,6 +116,7 @@ internal sealed class Shutdown(Engine engine)
             FitzException closed = RejectNewWork();
             TimeSpan timeout = engine.Options.CloseTimeout;
             TimeSpan end = _clock.Now + timeout;
+            _leases.Scopes.Cancel();
             Task flushed = _outboxes.CloseAsync(closed);
             // A broker that does not answer gets half of the close timeout for releases and the window.
             if (engine.Latest is { } session)
@@ -105,6 +130,7 @@ internal sealed class Shutdown(Engine engine)
                 await confirmed;
             }
             await flushed;
+            await engine.State<OrderlyClose>().AnnounceAsync(timeout / 4);
             engine.Life.End(closed);
             Task transfers = _transfers.CloseAsync();
             if (engine.Latest is { } last) await last.LeaveAsync(closed);
@@ -131,11 +157,11 @@ internal sealed class Shutdown(Engine engine)
 
     /// <summary>
     /// Releases the messages of all consumers, so that closing uses no attempt. It waits at most for that time,
-    /// and half of it for cancelled handlers, which may still succeed.
+    /// and a part of it for cancelled handlers, which may still succeed.
     /// </summary>
     private async Task ReleaseMessagesAsync(Session session, TimeSpan most)
     {
-        Task released = Clock.All(_consumers.Running.Select(consumer => consumer.ReleaseAsync(session, most / 2)));
+        Task released = Clock.All(_consumers.Running.Select(consumer => consumer.ReleaseAsync(session, Patience)));
         if (!released.IsCompleted) await _clock.AtMost(most, released);
     }
 
@@ -147,14 +173,19 @@ internal sealed class Shutdown(Engine engine)
     }
 
     /// <summary>
-    /// Releases what a session holds. It waits at most for that time, and no longer than the leases would last.
+    /// Releases what a session holds: a bare handle at once, and a function's lease when the function has returned. It
+    /// waits at most for that time, and for the answers no longer than the leases would last.
     /// </summary>
     private async Task ReleaseLeasesAsync(Session session, TimeSpan most)
     {
-        Held[] leases = _leases.HeldIn(session);
+        Held[] leases = [.. _leases.HeldIn(session).Union(_leases.Scopes.Cancelled)];
         if (leases.Length == 0) return;
-        TimeSpan left = leases.Max(lease => lease.Deadline) - _clock.Now;
-        Task[] released = [.. leases.Select(lease => lease.Release(engine.Closed)?.Quietly() ?? Task.CompletedTask)];
-        await _clock.AtMost(Units.Min(left, most), Clock.First(session.Ended.Task, Clock.All(released)));
+        TimeSpan end = _clock.Now + most;
+        foreach (Held bare in leases.Except(_leases.Scopes.Cancelled)) _ = bare.Release(engine.Closed);
+        await _leases.Scopes.WaitAsync(Patience, default);
+        foreach (Held lease in leases) _ = lease.Release(engine.Closed); // of the functions that called the close
+        TimeSpan left = Units.Min(leases.Max(lease => lease.Deadline), end) - _clock.Now;
+        Task released = Clock.All(leases.Select(lease => lease.Releasing.Quietly()));
+        await _clock.AtMost(left, Clock.First(session.Ended.Task, released));
     }
 }

@@ -8,13 +8,25 @@ internal static class Signals
     /// <summary>A longer drain is logged, because a supervisor may kill the process before it ends.</summary>
     private static readonly TimeSpan SlowDrain = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// Returns the signals that start the drain. On Windows, .NET reports Ctrl-Break as SIGQUIT, and only that event
+    /// can be sent to a single process group. Elsewhere SIGQUIT keeps its meaning.
+    /// </summary>
+    public static PosixSignal[] Stopping(bool onWindows) => onWindows
+        ? [PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT]
+        : [PosixSignal.SIGTERM, PosixSignal.SIGINT];
+
     /// <summary>Is <see cref="FitzClient.RunUntilSignalAsync"/>, on the loop.</summary>
     public static async Task RunUntilAsync(Engine engine, Shutdown shutdown, CancellationToken cancellationToken)
     {
         var stop = new Deferred();
         int signals = 0;
-        using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Received);
-        using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Received);
+        List<PosixSignalRegistration> handled = [];
+        using var restore = new Place(engine.Loop, () => handled.ForEach(one => one.Dispose()));
+        foreach (PosixSignal kind in Stopping(OperatingSystem.IsWindows()))
+        {
+            handled.Add(PosixSignalRegistration.Create(kind, Received));
+        }
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, () => stop.TrySetResult());
         var closed = new Deferred();
         using IDisposable ended = engine.Life.Token.OnCancelled(engine.Loop, closed.SetResult);

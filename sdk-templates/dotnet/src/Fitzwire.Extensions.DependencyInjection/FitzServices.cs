@@ -1,6 +1,5 @@
 using Fitzwire;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -15,6 +14,8 @@ public static class FitzServices
     /// <remarks>
     /// The client logs to the loggers of the program. The first attempt to connect must succeed for a host to start;
     /// with <see cref="FitzClientOptions.WaitForBroker"/> it starts at once. Further calls configure the same client.
+    /// When the host's services have stopped, functions of <c>Lease.RunAsync</c> that still run are cancelled. They
+    /// keep their leases and can use the client until they return, or the host's shutdown timeout is over.
     /// </remarks>
     public static IServiceCollection AddFitz(
         this IServiceCollection services, Action<FitzClientOptions>? configure = null)
@@ -31,8 +32,12 @@ public static class FitzServices
         return services;
     }
 
-    private sealed class Connecting(FitzClient client, IOptions<FitzClientOptions> options) : IHostedService
+    // The interface has its full name, which no type of a user's domain can hide.
+    private sealed class Connecting(FitzClient client, IOptions<FitzClientOptions> options)
+        : Microsoft.Extensions.Hosting.IHostedLifecycleService
     {
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public async Task StartAsync(CancellationToken cancellationToken)
         {
             if (options.Value.WaitForBroker) return;
@@ -43,8 +48,14 @@ public static class FitzServices
             }
         }
 
-        // The services are disposed behind it.
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        // Every consumer has drained by now. The client stays open until the services are disposed.
+        public Task StoppedAsync(CancellationToken cancellationToken) => client.StopWithHostAsync(cancellationToken);
     }
 
     private sealed class Health(FitzClient client) : IHealthCheck

@@ -49,7 +49,7 @@ internal sealed class Engine
         Address[] addresses = Address.ParseList(url, Options.Tls is not null || ShortAddress.TlsInEnvironment);
         Address.CheckPlatform(addresses);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
-        Telemetry = new(addresses[0].Endpoint, Options.Logger);
+        Telemetry = new(addresses[0].Endpoint, Options.Logger) { OmitsRouteInNames = Options.OmitRouteInSpanNames };
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Resolve? resolve = Options.Dial is null ? Network.Resolve(Options.Tls) : null;
@@ -603,10 +603,12 @@ internal sealed class Engine
     /// <summary>Returns a text from the broker without the client's token.</summary>
     public string HideToken(string text) => Failures.Hide(text, _token);
 
+    public static FitzException ClosedError() => Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
+
     /// <summary>Fails the calls that wait for a session or a window, and all later ones, with the result.</summary>
     public FitzException RejectCalls()
     {
-        Closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
+        Closed ??= ClosedError();
         Changed.Ring();
         WaitQueue.Resume();
         return Closed;

@@ -14,12 +14,14 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
 {
     private readonly Life _life = new();
     private readonly CancellationTokenSource _lost = new();
+    private bool _ended;
     private int _failures; // of renewals in a row
     private IDisposable? _expiry;
     private IDisposable? _renewal;
 
     public Engine Engine => engine;
 
+    /// <summary>What the program sees. After <see cref="Announce"/> it is lost, but still renewed.</summary>
     public LeaseState State { get; private set; } = LeaseState.Held;
 
     public TLost? Lost { get; private set; }
@@ -31,12 +33,12 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
     /// <summary>Is cancelled at the end.</summary>
     public CancellationToken Life => _life.Token;
 
-    /// <summary>The same for the program, whose callbacks run elsewhere.</summary>
+    /// <summary>The same for the program, whose callbacks run elsewhere. It may be cancelled earlier.</summary>
     public CancellationToken LostToken => _lost.Token;
 
     protected TimeSpan Ttl { get; private set; }
 
-    protected bool IsOver => State != LeaseState.Held || engine.Clock.Now >= Deadline;
+    protected bool IsOver => _ended || engine.Clock.Now >= Deadline;
 
     /// <summary>Ends it if its deadline has passed although no timer has come yet (L-104).</summary>
     public virtual void Look()
@@ -81,10 +83,20 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
         if (autoRenew) _renewal = engine.Clock.After(instant - engine.Clock.Now, Renew);
     }
 
+    /// <summary>Shows the program a loss ahead of the end, so that it can stop while nobody else can hold.</summary>
+    protected void Announce(TLost lost)
+    {
+        if (State != LeaseState.Held) return;
+        State = LeaseState.Lost;
+        Lost = lost;
+        _ = _lost.CancelAsync();
+    }
+
     /// <summary>Ends it once, as lost or without an error as released. False: it had ended.</summary>
     protected virtual bool End(TLost? lost)
     {
-        if (State != LeaseState.Held) return false;
+        if (_ended) return false;
+        _ended = true;
         State = lost is null ? LeaseState.Released : LeaseState.Lost;
         Lost = lost;
         _expiry?.Dispose();

@@ -65,6 +65,12 @@ public class Lease : IAsyncDisposable
     internal void CancelAtEnd(CancellationTokenSource source) =>
         (_held?.Life ?? LostToken).UnsafeRegister(state => _ = source.CancelAsync(), null);
 
+    /// <inheritdoc cref="LeaseScopes.Enter"/>
+    internal void EnterScope(CancellationTokenSource working)
+    {
+        if (_held is not null) Engine.State<Leases>().Scopes.Enter(_held, working);
+    }
+
     /// <summary>How the lease was lost, null when it was not.</summary>
     public virtual LeaseLostException? Lost => Look(held => held.Lost);
 
@@ -77,6 +83,7 @@ public class Lease : IAsyncDisposable
         {
             Check.Ttl(ttl);
             Held.Look();
+            if (Held.Lost is { } early) throw early;
             using var working = new CancellationTokenSource();
             using IDisposable over = Held.Life.OnCancelled(Engine.Loop, working.Cancel);
             using IDisposable cancelled = cancellationToken.OnCancelled(Engine.Loop, working.Cancel);

@@ -4,7 +4,7 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>The two requests around the function of a step .</summary>
+/// <summary>One step: its function, and the two requests around it .</summary>
 /// <param name="held">The delivery.</param>
 /// <param name="job">Its handler's run, or null after a receive.</param>
 /// <param name="name">The step's name.</param>
@@ -23,14 +23,65 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
             + $"not {size}");
     }
 
+    /// <summary>Returns the stored value, after running the function if there is none. It runs off the loop.</summary>
+    public async Task<byte[]> RunAsync(Func<CancellationToken, Task<byte[]>> run, CancellationToken cancellationToken)
+    {
+        byte[]? stored = await ReadAsync(cancellationToken);
+        if (stored is null)
+        {
+            byte[] value = await CallAsync(run, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            stored = await StoreAsync(value, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        }
+        Note(steps => steps.Returned(name));
+        return stored;
+    }
+
+    private async Task<byte[]> CallAsync(Func<CancellationToken, Task<byte[]>> run, CancellationToken cancellationToken)
+    {
+        Note(steps => steps.FunctionBegins(name));
+        try
+        {
+            byte[] value = await run(cancellationToken).ConfigureAwait(Loop.IsCurrent) ?? [];
+            Note(steps => steps.FunctionSucceeded(name));
+            return value;
+        }
+        catch
+        {
+            Note(steps => steps.FunctionThrew(name));
+            throw;
+        }
+    }
+
+    /// <summary>Adds to the history of a handler's steps, from any thread.</summary>
+    private void Note(Action<StepHistory> note)
+    {
+        if (job is not null) Engine.Loop.Do(() => note(job.Steps));
+    }
+
+    /// <summary>Makes a request of the step, and adds its failure to the history.</summary>
+    private async Task<T> RequestAsync<T>(Operation operation, Func<Task<T>> request)
+    {
+        try
+        {
+            return await request().ConfigureAwait(Loop.IsCurrent);
+        }
+        catch (Exception error)
+        {
+            Note(steps => steps.RequestFailed(name, operation, error));
+            throw;
+        }
+    }
+
     /// <summary>Returns the step's value, or null if it can still get one.</summary>
-    public Task<byte[]?> ReadAsync(CancellationToken cancellationToken) =>
+    private Task<byte[]?> ReadAsync(CancellationToken cancellationToken) =>
         Engine.OperationAsync<byte[]?>(Operations.QueueSteps, held.Route, async () =>
         {
             CheckName(name);
+            job?.Steps.Begin(name);
             if (HasOutcome) throw Reservation.Stale();
             var request = new QueueStepsRequest { Route = held.Route, MessageId = held.Id, Name = name };
-            QueueStepsReply reply = await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
+            QueueStepsReply reply = await RequestAsync(
+                Operations.QueueSteps, () => Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken));
             if (HasOutcome) throw Reservation.Stale(); // a concurrent wait has suspended the job
             return reply.Steps switch
             {
@@ -44,19 +95,23 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
         });
 
     /// <summary>Offers a value for the step, and returns the one that the broker has stored.</summary>
-    public async Task<byte[]> StoreAsync(byte[] value, CancellationToken cancellationToken)
+    private async Task<byte[]> StoreAsync(byte[] value, CancellationToken cancellationToken)
     {
-        cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await Engine
-                .OperationAsync(Operations.QueueSetStep, held.Route, () => SendAsync(value, cancellationToken))
-                .ConfigureAwait(Loop.IsCurrent);
+            return await RequestAsync(Operations.QueueSetStep, Store).ConfigureAwait(Loop.IsCurrent);
         }
         catch (FitzException error) when (error.Code is ErrorCodes.ConfigInvalid or ErrorCodes.QueueBadRequest)
         {
             job?.ResultFailed(error);
             throw;
+        }
+
+        Task<byte[]> Store()
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return Engine.OperationAsync(
+                Operations.QueueSetStep, held.Route, () => SendAsync(value, cancellationToken));
         }
     }
 
@@ -69,10 +124,46 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
                 + "(queue_result_bytes_max)");
         }
         var request = new QueueSetStepRequest { Route = held.Route, MessageId = held.Id, Name = name, Value = value };
-        QueueSetStepReply reply =
-            await KeyedSend.ExchangeAsync(Engine, Operations.QueueSetStep, request, cancellationToken);
+        QueueSetStepReply reply;
+        try
+        {
+            reply = await KeyedSend.ExchangeAsync(Engine, Operations.QueueSetStep, request, cancellationToken);
+        }
+        catch (FitzException error) when (job is not null && IsUnanswered(error))
+        {
+            reply = await ResendAsync(request, error, job.Working, cancellationToken);
+        }
         return reply.TimedOut ? throw TimedOut() : reply.Value;
     }
+
+    /// <summary>
+    /// Resends a value until the broker answers or the handler is cancelled. The step's work is done, so an outage must
+    /// not look like its failure.
+    /// </summary>
+    private async Task<QueueSetStepReply> ResendAsync(
+        QueueSetStepRequest request, FitzException lost, CancellationToken working, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(working, cancellationToken);
+        for (int attempt = 0; ; attempt++)
+        {
+            try
+            {
+                await Engine.PauseAsync(Defaults.RetryBackoff, attempt, stop.Token);
+                return await KeyedSend.ExchangeAsync(Engine, Operations.QueueSetStep, request, stop.Token);
+            }
+            catch (FitzException error) when (IsUnanswered(error))
+            {
+            }
+            catch (OperationCanceledException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                throw lost.Unknown();
+            }
+        }
+    }
+
+    private static bool IsUnanswered(FitzException error) =>
+        Failures.IsLost(error) || error.Code == ErrorCodes.RequestTimeout;
 
     private FitzException TimedOut() => Failures.Invalid($"step \"{name}\" has timed out, so it cannot have a value");
 }

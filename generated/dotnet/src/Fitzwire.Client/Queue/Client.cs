@@ -105,6 +105,7 @@ public partial class QueueClient
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.ReceivingAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve.Name, selector, ReceivedJobs, async () =>
         {
+            Engine.State<OrderlyClose>().HasReceived = true;
             for (options ??= new(); ; options = options with { Wait = options.Wait - Receive.LongestWait })
             {
                 QueueTakeRequest request = Receive.Request(selector, options, settles: false);

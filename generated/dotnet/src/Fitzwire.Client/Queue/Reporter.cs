@@ -29,6 +29,12 @@ internal sealed class Reporter(Engine engine)
         else kind.Omitted++;
     }
 
+    /// <summary>Reports only the first problem of its kind.</summary>
+    public void AddOnce(FitzEvent happened, string text)
+    {
+        if (!_kinds.ContainsKey(happened.Name)) Add(happened, text);
+    }
+
     public void RequestFailed(string route, Exception error) =>
         Add(new(FitzTelemetry.QueueRequestFailedEvent, route, Error: error), "queue request failed");
 

@@ -92,6 +92,13 @@ internal static partial class Failures
         }
     }
 
+    /// <summary>The same for a check without a result.</summary>
+    public static void Before(string operation, string route, Action check) => Before(operation, route, () =>
+    {
+        check();
+        return true;
+    });
+
     /// <summary>Whether what failed with an error may succeed later without a change of the program.</summary>
     public static bool Passes(Exception error) =>
         error is FitzException { Retry: Retry.Backoff or Retry.Immediate or Retry.Reconnect }

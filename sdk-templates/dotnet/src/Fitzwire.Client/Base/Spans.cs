@@ -13,6 +13,9 @@ internal sealed partial class Telemetry
     /// <summary>The activity whose context goes into the messages that are sent now. Null: nothing is traced.</summary>
     public static Activity? Sender => Source.HasListeners() ? Activity.Current : null;
 
+    /// <summary>Whether no span's name ends with its route.</summary>
+    public bool OmitsRouteInNames { get; init; }
+
     /// <summary>How to find the messages in an operation's result, and the headers of each job among them.</summary>
     public sealed record Received<T>(
         Func<T, int> Count, Func<T, IEnumerable<IReadOnlyDictionary<string, string>>>? Headers = null);
@@ -82,7 +85,7 @@ internal sealed partial class Telemetry
     }
 
     /// <summary>Starts an activity. Only its display name, which exporters use, may have the route.</summary>
-    private static Activity? Start(
+    private Activity? Start(
         string operation,
         string route,
         ActivityContext parent,
@@ -94,7 +97,8 @@ internal sealed partial class Telemetry
         string name = $"{FitzTelemetry.SystemName}.{operation}";
         Activity? activity = Source.CreateActivity(name, rule.Kind, parent, tags, links);
         if (activity is null) return null;
-        if (rule.RouteInName && !string.IsNullOrEmpty(route)) activity.DisplayName = $"{name} {route}";
+        bool hasRoute = rule.RouteInName && !OmitsRouteInNames && !string.IsNullOrEmpty(route);
+        if (hasRoute) activity.DisplayName = $"{name} {route}";
         if (startTime != default) activity.SetStartTime(startTime.UtcDateTime);
         return activity.Start();
     }

@@ -62,6 +62,12 @@ public sealed class FitzClientOptions
     /// </summary>
     public ILogger? Logger { get; set; }
 
+    /// <summary>
+    /// Leaves the route out of every span's name: <c>fitz.queue.send</c> instead of <c>fitz.queue.send ROUTE</c>. The
+    /// route remains an attribute. The default is false.
+    /// </summary>
+    public bool OmitRouteInSpanNames { get; set; }
+
     /// <summary>For one attempt to connect.</summary>
     public TimeSpan ConnectTimeout { get; set; } = Defaults.ConnectTimeout;
 

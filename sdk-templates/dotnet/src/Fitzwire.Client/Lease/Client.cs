@@ -103,6 +103,12 @@ public partial class LeaseClient
     /// releases the lease when the body has ended. It throws what the body throws, or <see cref="LeaseLostException"/>
     /// when the lease was lost and the body has no error of its own (L-105, L-106).
     /// </summary>
+    /// <remarks>
+    /// A drain or a close of the client cancels the body, for which the lease is then lost with the reason
+    /// <see cref="LeaseLostReason.ClientClosed"/>. The lease is still renewed, so nobody else gets it before the body
+    /// has returned or the shutdown's time is up. From then on this method throws
+    /// <see cref="ConnectionClosedException"/> and starts no body.
+    /// </remarks>
     public virtual async Task<T> RunAsync<T>(
         string route,
         TimeSpan ttl,
@@ -110,12 +116,14 @@ public partial class LeaseClient
         AcquireOptions? options = null,
         CancellationToken cancellationToken = default)
     {
+        Before(() => _engine?.Loop.Do(_engine.State<Leases>().Scopes.ThrowIfClosed));
         Lease lease = await AcquireAsync(route, ttl, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         await using ConfiguredAsyncDisposable release = lease.ConfigureAwait(Loop.IsCurrent);
         var working = new CancellationTokenSource(); // not disposed: the body may have passed its token on
         using CancellationTokenRegistration cancelled = cancellationToken.Register(working.Cancel);
         lease.CancelAtEnd(working);
         if (lease.Lost is { } early) throw early;
+        Before(() => lease.EnterScope(working));
         T result;
         try
         {
@@ -126,6 +134,8 @@ public partial class LeaseClient
             throw lease.Lost;
         }
         return lease.Lost is { } lost ? throw lost : result;
+
+        void Before(Action check) => Failures.Before(Operations.LeaseAcquire.Name, route, check);
     }
 
     /// <inheritdoc cref="RunAsync{T}"/>

@@ -26,6 +26,9 @@ internal sealed class Held : Tenure<LeaseLostException>
     /// <summary>The program has lost sight of the handle.</summary>
     public bool Unseen { get; set; }
 
+    /// <summary>The RELEASE that <see cref="Release"/> has sent, if any.</summary>
+    public Task Releasing { get; private set; } = Task.CompletedTask;
+
     /// <summary>
     /// Returns how a lease was lost when the broker has refused with an error, null when it was not (L-98).
     /// </summary>
@@ -133,12 +136,17 @@ internal sealed class Held : Tenure<LeaseLostException>
         ReleaseAfterMargin(FreeAsync);
     }
 
+    /// <summary>Shows the holder the loss of a close. Renewals continue until the lease is released.</summary>
+    public void AnnounceClose(Exception closed) =>
+        Announce(Failures.LeaseLost(Key.Route, LeaseLostReason.ClientClosed, closed));
+
     /// <summary>Releases the lease, also because the client is closed. Null: it had ended.</summary>
     public Task? Release(Exception? closed = null)
     {
-        LeaseLostException? lost =
-            closed is null ? null : Failures.LeaseLost(Key.Route, LeaseLostReason.ClientClosed, closed);
-        return End(lost) ? FreeAsync() : null;
+        if (closed is not null) AnnounceClose(closed);
+        if (!End(Lost)) return null;
+        Releasing = FreeAsync();
+        return Releasing;
     }
 
     /// <summary>

@@ -11,6 +11,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 {
     private readonly CancellationTokenSource _working = new(); // its callbacks are code of the program
     private Renewal? _renewal;
+    private StepHistory? _steps;
     private IDisposable? _limit; // the timer of the timeout, and after a cancellation of the grace period
     private TimeSpan _started = started;
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
@@ -33,6 +34,12 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>The handler's token.</summary>
     public CancellationToken Working => _working.Token;
+
+    /// <summary>How its steps have ended. It is made on first use, on the loop.</summary>
+    public StepHistory Steps => _steps ??= new(this, consumer.Reporter);
+
+    /// <summary>Why the outcome is a snooze, whatever the handler does. Null: the handler decides.</summary>
+    private FitzException? Rejection => _steps?.Rejection;
 
     private Engine Engine => consumer.Engine;
 
@@ -105,6 +112,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
         Engine.Loop.Post(() =>
         {
+            if (Rejection is not null) finish = Postpone;
             if (reservation.IsWaiting) Release();
             else if (!reservation.IsSuspended) finish();
             _decided = true;
@@ -134,6 +142,20 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private void Succeeded()
     {
         if (!_decided) Settle(Verdict.Complete);
+    }
+
+    /// <summary>Ends a delivery after an interrupted step. The job has not failed, so it uses no attempt.</summary>
+    private void Postpone()
+    {
+        Snooze();
+        consumer.Reporter.Add(
+            new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: Rejection!.InnerException),
+            $"queue request failed: message {reservation.Id}: {Rejection.Text}");
+    }
+
+    private void Snooze()
+    {
+        if (!_settled) Settle(Verdict.Snooze(Defaults.QueueStepPause));
     }
 
     private void Failed(Exception error, string reason)
@@ -201,6 +223,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     public Task DecideAsync(Verdict verdict, CancellationToken cancellationToken) => Engine.Loop.CallAsync(() =>
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (Rejection is { } rejection) throw rejection;
         if (verdict.Outcome == QueueOutcome.Complete ? _decided : _settled) throw Reservation.Stale();
         if (reservation.IsWaiting) throw Reservation.Stale();
         _decided = true;
@@ -242,7 +265,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
-        reservation.CommitAsync(commit, () => _decided, Committed, cancellationToken);
+        reservation.CommitAsync(commit, () => _decided || Rejection is not null, Committed, cancellationToken);
 
     private void Committed()
     {
@@ -263,7 +286,31 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         _decided = true;
         Lost(null);
-        Interrupted(error);
+        if (Rejection is null) Interrupted(error);
+    }
+
+    /// <summary>
+    /// Fails the attempt of a handler that has cancelled its own wait in flight. After a release it would do the same
+    /// again, for ever and without a backoff.
+    /// </summary>
+    public void WaitCancelled(string step, Exception error)
+    {
+        _decided = true;
+        Lost(null);
+        if (_settled || Rejection is not null) return;
+        string reason = $"the handler cancelled its wait for step \"{step}\"; use the wait's timeout instead";
+        var answered = new Deferred();
+        Settle(Verdict.Retry(reason), answered);
+        _ = ReportAsync();
+
+        async Task ReportAsync()
+        {
+            await answered.Task.Quietly();
+            // The broker finds the retry stale if the wait has suspended the job after all.
+            if (answered.Task.Exception?.InnerException is FitzException { Code: ErrorCodes.HandleStale }) return;
+            Engine.Telemetry.HandlerFailed(
+                reservation.Route, reservation.Id, reservation.Attempt, new InvalidOperationException(reason, error));
+        }
     }
 
     private void Settle(Verdict verdict, Deferred? answered = null)
@@ -314,7 +361,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     private void StartGrace() => _limit = Engine.Clock.After(Defaults.QueueTimeoutGrace, () =>
     {
-        if (_timedOut) FailedByTimeout(null);
+        if (Rejection is not null) Snooze();
+        else if (_timedOut) FailedByTimeout(null);
         consumer.Overdue.Add(this);
     });
 

@@ -11,9 +11,14 @@ public partial class QueueMessage
     /// Names a step of this job for the option <c>Parent</c> of a send, whose jobs then become that step. If the step
     /// exists, the send stores nothing, so a handler that runs again sends no child twice. Each send therefore needs a
     /// name of its own. After a suspension it fails with <c>handle.stale</c>, so that a catch block sends no children.
+    /// It fails in the same way after another step of the handler was interrupted.
     /// </summary>
-    public QueueParent AsParent(string name) =>
-        (Job?.Reservation ?? Reservation) is { IsSuspended: true } ? throw Reservation.Stale() : new(Route, Id, name);
+    public QueueParent AsParent(string name)
+    {
+        if ((Job?.Reservation ?? Reservation) is { IsSuspended: true }) throw Reservation.Stale();
+        if (Job is { } job) Held.Session.Engine.Loop.Do(() => job.Steps.Admit(name ?? ""));
+        return new(Route, Id, name!);
+    }
 
     /// <summary>
     /// Lists the jobs of a step with their states and results, in the order of sending. Call <see cref="WaitAsync"/>
@@ -30,11 +35,19 @@ public partial class QueueMessage
     /// throws, or if the handler ends before its value is stored.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Before the function runs, it fails with <c>config.invalid</c> for a step that has jobs or has timed out,
     /// <c>handle.stale</c> if the delivery has an outcome, and <c>conn.unsupported</c> if the broker lacks the
     /// capability <c>flows</c>. It also fails for too many steps (<c>queue_steps_max</c>), and afterwards above 16 KiB
     /// (<c>queue_result_bytes_max</c>). If one of these two errors escapes a handler, its job becomes a dead letter,
     /// because a retry would fail again.
+    /// </para>
+    /// <para>
+    /// In a handler, the value is resent through an outage until the handler is cancelled. If a request of a step or a
+    /// wait fails with a transient error or is cut short by that cancellation, only that name may be called again. Any
+    /// other step, wait or <see cref="AsParent"/> fails with <c>handle.stale</c>. The job is then redelivered after 5
+    /// seconds without using an attempt, whatever the handler does.
+    /// </para>
     /// </remarks>
     /// <param name="name">The step's name, of 1 to 128 bytes (<c>queue_step_name_bytes_max</c>).</param>
     /// <param name="run">The function. Null as its result is an empty value.</param>
@@ -46,14 +59,8 @@ public partial class QueueMessage
     {
         if (run is null) throw Failures.Invalid("no function");
         var checkpoint = new Checkpoint(Held, Job, name);
-        return await Held.StepCalls.RunStepAsync(ReadOrRun).ConfigureAwait(Loop.IsCurrent);
-
-        async Task<byte[]> ReadOrRun()
-        {
-            if (await checkpoint.ReadAsync(cancellationToken) is { } stored) return stored;
-            byte[] value = await run(cancellationToken).ConfigureAwait(Loop.IsCurrent) ?? [];
-            return await checkpoint.StoreAsync(value, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        }
+        return await Held.StepCalls.RunStepAsync(() => checkpoint.RunAsync(run, cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Is a step whose value is a string, in UTF-8.</summary>
@@ -98,8 +105,9 @@ public partial class QueueMessage
     /// Counts from the step's first wait. It is rounded up to milliseconds, and is at most a year. Null sets none.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the request. The job may then be suspended, so it is released and its handler cancelled, as after any
-    /// error with an unknown outcome.
+    /// Cancels the request. The job may then be suspended, so the delivery ends and its handler is cancelled. A handler
+    /// that cancels its own wait in flight fails its attempt, so use the timeout instead. In other cases the job is
+    /// released, as after any error with an unknown outcome.
     /// </param>
     public virtual async Task<byte[]?> WaitAsync(
         string name, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>

@@ -37,6 +37,7 @@ internal sealed class StepWait(Reservation held, Job? job, string name)
             Name = name,
             Timeout = timeout is { } time ? Verdict.Milliseconds(NotBeforeNow(time), "time to wait") : null,
         };
+        job?.Steps.Begin(name);
         if (HasOutcome) throw Reservation.Stale();
         StepCalls calls = held.StepCalls;
         var ended = new Deferred();
@@ -48,9 +49,15 @@ internal sealed class StepWait(Reservation held, Job? job, string name)
             calls.LastWait = ended.Task;
             await earlier;
             if (held.IsSuspended) return null;
+            job?.Steps.Admit(name); // an earlier wait may have been interrupted
             if (HasOutcome) throw Reservation.Stale();
             cancellationToken.ThrowIfCancellationRequested();
             return await SendAsync(request, cancellationToken);
+        }
+        catch (OperationCanceledException error) when (!HasOutcome) // before it was sent
+        {
+            job?.Steps.RequestFailed(name, Operations.QueueAwaitStep, error);
+            throw;
         }
         finally
         {
@@ -74,17 +81,24 @@ internal sealed class StepWait(Reservation held, Job? job, string name)
         {
             QueueAwaitStepReply reply =
                 await KeyedSend.ExchangeAsync(Engine, Operations.QueueAwaitStep, request, cancellationToken);
-            if (reply.State != QueueAwaitState.Suspended) return reply;
+            if (reply.State != QueueAwaitState.Suspended)
+            {
+                job?.Steps.Returned(name);
+                return reply;
+            }
         }
         catch (FitzException error) when (error.Code is ErrorCodes.QueueInflightExpired or ErrorCodes.QueueMessageNotFound)
         {
             // A lost or cancelled job keeps its group and its slot until its worker releases it.
             held.Abandon();
         }
-        catch (Exception error) when (error is not FitzException { Outcome: Outcome.Rejected })
+        catch (Exception error)
         {
+            job?.Steps.RequestFailed(name, Operations.QueueAwaitStep, error);
+            if (error is FitzException { Outcome: Outcome.Rejected }) throw;
             if (job is null) held.Abandon();
-            else job.Abandon(error);
+            else if (error is not OperationCanceledException || job.Working.IsCancellationRequested) job.Abandon(error);
+            else job.WaitCancelled(name, error);
             throw;
         }
         held.IsSuspended = true;

@@ -1,0 +1,82 @@
+namespace Fitzwire;
+
+/// <summary>
+/// How the steps and waits of one handler's run have ended. A handler that catches an outage's error would take it for
+/// its step's failure, and undo finished work, so no other step begins after one was interrupted. It also warns
+/// of two uses that a later run does not repeat faithfully. All of it runs on the loop.
+/// </summary>
+/// <param name="job">The handler's run.</param>
+/// <param name="reporter">The log of its consumer.</param>
+internal sealed class StepHistory(Job job, Reporter reporter)
+{
+    private readonly Dictionary<string, Exception> _interrupted = []; // with the error of the step's request
+    private readonly HashSet<string> _returned = [];
+    private readonly HashSet<string> _failed = []; // their functions have not succeeded since
+
+    /// <summary>The error of the first call that was rejected. From then on the outcome is a snooze.</summary>
+    public FitzException? Rejection { get; private set; }
+
+    /// <summary>Throws if another step was interrupted, or a call has been rejected for that.</summary>
+    public void Admit(string name)
+    {
+        if (Rejection is null && _interrupted.Count > 0 && !_interrupted.ContainsKey(name))
+        {
+            (string step, Exception cause) = _interrupted.First();
+            Rejection = Failures.Of(
+                ErrorCodes.HandleStale,
+                $"step \"{step}\" was interrupted and has not failed, so no other step begins in this delivery",
+                cause);
+        }
+        if (Rejection is not null) throw Rejection;
+    }
+
+    /// <summary>Admits a step or a wait, and warns if its name has already returned a result.</summary>
+    public void Begin(string name)
+    {
+        Admit(name);
+        if (!_returned.Contains(name)) return;
+        Warn(
+            FitzTelemetry.QueueStepRepeatedEvent,
+            $"step \"{name}\" is used twice",
+            "step name is used twice; the second use returns the first result");
+    }
+
+    /// <summary>Notes that a step or a wait has returned its result.</summary>
+    public void Returned(string name)
+    {
+        _interrupted.Remove(name);
+        _failed.Remove(name);
+        _returned.Add(name);
+    }
+
+    /// <summary>Marks the step as interrupted if the error of its request says nothing about the step itself.</summary>
+    public void RequestFailed(string name, Operation operation, Exception error)
+    {
+        bool isTransient = Failures.Passes(error) && error is not FitzException { Code: ErrorCodes.ConnUnsupported };
+        bool isCutShort = job.Working.IsCancellationRequested
+            && error is OperationCanceledException or FitzException { Code: ErrorCodes.ConnClosed };
+        if (!isTransient && !isCutShort) return;
+        _interrupted[name] = Failures.Named(operation.Name, job.Reservation.Route, error);
+    }
+
+    /// <summary>Warns if a step's function begins after that of another step has failed.</summary>
+    public void FunctionBegins(string name)
+    {
+        if (_failed.FirstOrDefault(other => other != name) is not { } failed) return;
+        Warn(
+            FitzTelemetry.QueueStepAfterFailureEvent,
+            $"step \"{name}\" begins after step \"{failed}\" has failed",
+            "step begins after another failed; a retry runs the failed step again, so return its failure as a value");
+    }
+
+    public void FunctionSucceeded(string name) => _failed.Remove(name);
+
+    /// <summary>Notes that a step's function has thrown, which is no failure once its handler is cancelled.</summary>
+    public void FunctionThrew(string name)
+    {
+        if (!job.Working.IsCancellationRequested) _failed.Add(name);
+    }
+
+    private void Warn(string kind, string problem, string text) => reporter.AddOnce(
+        new(kind, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}")), text);
+}
