@@ -200,8 +200,8 @@ func (b *scripted) page(value []byte) *wire.LeaseListReply {
 	}
 }
 
-// holders are the routes of a view with their holders.
-func holders(all items) map[string]HolderIncarnation {
+// holdersOf returns the routes of a view with their holders.
+func holdersOf(all items) map[string]HolderIncarnation {
 	out := map[string]HolderIncarnation{}
 	for _, x := range all {
 		out[x.Route] = x.HolderIncarnation
@@ -228,7 +228,7 @@ func (r *folder) read(o *InventoryObserver) {
 		wrong := false
 		switch c.Kind {
 		case sdk.InventoryReset:
-			r.view, r.stale = holders(c.Inventory.items), c.Inventory.Stale
+			r.view, r.stale = holdersOf(c.Inventory.items), c.Inventory.Stale
 		case sdk.InventoryAdded, sdk.InventoryChanged:
 			wrong = had != (c.Kind == sdk.InventoryChanged)
 			r.view[c.After.Route] = c.After.HolderIncarnation
@@ -282,7 +282,7 @@ func TestObserverModel(t *testing.T) {
 				synctest.Wait()
 				o.mu.Lock()
 				defer o.mu.Unlock()
-				view := holders(o.view)
+				view := holdersOf(o.view)
 				if len(r.gate) > 0 && o.version > 0 && !maps.Equal(r.view, view) {
 					t.Fatalf("seed %d: changes lead to %v, the view is %v", seed, r.view, view)
 				}
