@@ -106,8 +106,9 @@ func (c *receiveCmd) write(ctx context.Context, a *app, p *printer, client *fitz
 	return p.show(deliveryObject(m), "body", "", m.Body)
 }
 
-// abandon shortens the reservation of a message that was not written. One with a group, a unique key or a concurrency
-// limit outlasts the connection, and would hold up other jobs. A snooze would move other messages to the queue's end.
+// abandon shortens the reservation of a message that was not written. On a broker without orderly_close, one with a
+// group, a unique key or a concurrency limit outlasts the close, and would hold up other jobs. A snooze would move other
+// messages to the queue's end.
 func abandon(ctx context.Context, m *fitz.QueueMessage) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
