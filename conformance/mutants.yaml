@@ -3681,9 +3681,9 @@
   edits:
   - file: broker/queue/attempts.go
     find: |-
-      if j.Kept() ||
+      j.Settles(); j.Kept() ||
     put: |-
-      if j.Kept() && !fault("queue.kept-ends-with-session") ||
+      j.Settles(); j.Kept() && !fault("queue.kept-ends-with-session") ||
 
 - id: queue.retry-without-backoff
   side: broker
@@ -3837,9 +3837,9 @@
   edits:
   - file: broker/queue/attempts.go
     find: |-
-      j.MayRunUnstored() {
+      j.MayRunUnstored() && !finished {
     put: |-
-      j.MayRunUnstored() && !fault("queue.exclusive-ends-with-session") {
+      j.MayRunUnstored() && !finished && !fault("queue.exclusive-ends-with-session") {
 
 - id: queue.few-parked
   side: broker
