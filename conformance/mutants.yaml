@@ -3535,10 +3535,10 @@
   edits:
   - file: broker/queue/internal/backlog/lanes.go
     find: |-
-      _, first, _ := l.inPlace.Min()
+      _, inPlace, _ := l.inPlace.Min()
     put: |-
-      _, first, _ := l.inPlace.Min()
-      if fault("queue.newest-first") { _, first, _ = l.inPlace.Max() }
+      _, inPlace, _ := l.inPlace.Min()
+      if fault("queue.newest-first") { _, inPlace, _ = l.inPlace.Max() }
 
 - id: queue.delay-lost
   side: broker
