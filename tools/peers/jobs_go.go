@@ -47,7 +47,7 @@ func sendAll(ctx context.Context, client *fitz.Client, t task) error {
 	return sendBatches(ctx, t, func(first, n int) error {
 		entries := make([]fitz.QueueEntry, n)
 		for i := range entries {
-			entries[i].Body = record(first + i)
+			entries[i].Body, entries[i].MaxAttempts = record(first+i), t.MaxAttempts
 		}
 		_, err := client.Queue().SendMany(ctx, stockQueue, entries, nil)
 		return err

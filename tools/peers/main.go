@@ -34,6 +34,8 @@ type options struct {
 	out       string
 	render    bool
 	merge     bool
+
+	allowSlower bool
 }
 
 const (
@@ -68,7 +70,7 @@ func parseFlags() *options {
 	flag.DurationVar(&o.round, "round", defaultRound, "time of one round")
 	flag.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each side, an even number; rows with long rounds run half as many")
 	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases, registrations, messages and records; some curves go to ten times that")
-	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data for the restart, and the payload of the memory- rows; the targets are for ", restartGigabytes))
+	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data for the restart, and the payload of the memory- rows; the page has ", restartGigabytes))
 	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
 	flag.StringVar(&o.profiles, "profiles", "", "embed the broker, and write a CPU profile of it for every row into this `folder`")
 	flag.StringVar(&o.fitzd, "fitzd", "", "measure this `program` (default: build it from the source tree, as a release does)")
@@ -78,6 +80,7 @@ func parseFlags() *options {
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
 	flag.BoolVar(&o.render, "render", false, "measure nothing; write the page again from the run in --out")
 	flag.BoolVar(&o.merge, "merge", false, "add the measured rows to the run in --out, or replace them there, and keep its other results")
+	flag.BoolVar(&o.allowSlower, "allow-slower", false, "neither repeat nor fail a row that is slower than at the last release, as in a brief run")
 	flag.Parse()
 	return o
 }

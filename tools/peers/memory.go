@@ -13,8 +13,6 @@ import (
 const (
 	// memoryPrefix, before a language, selects its peak memory as if it were a row.
 	memoryPrefix = "memory-"
-	// With restartGigabytes, the broker and the Go client each grow by less than memoryTarget.
-	memoryTarget = 64 << 20
 
 	memoryCall = "rpc://bench/files/all/read"
 )
@@ -46,18 +44,8 @@ func (f footprint) Size() string { return scaled(float64(f.Bytes), "B", "kB", "M
 func mebibytes(n int64) string { return fmt.Sprintf("%.0f MiB", float64(n)/(1<<20)) }
 
 func (f footprint) String() string {
-	text := fmt.Sprintf("%s: %s through a queue: broker %s, client %s; through a call: broker %s, client %s", f.Name, f.Size(),
+	return fmt.Sprintf("%s: %s through a queue: broker %s, client %s; through a call: broker %s, client %s", f.Name, f.Size(),
 		mebibytes(f.Queue.Broker), mebibytes(f.Queue.Client), mebibytes(f.Call.Broker), mebibytes(f.Call.Client))
-	if f.Language != languages.Go {
-		return text
-	}
-	outcome := "missed"
-	if f.Bytes < restartGigabytes*gigabyte {
-		outcome = "not measured"
-	} else if max(f.Queue.Broker, f.Queue.Client, f.Call.Broker, f.Call.Client) < memoryTarget {
-		outcome = "reached"
-	}
-	return fmt.Sprintf("%s. Less than %s with %d GB: %s.", text, mebibytes(memoryTarget), restartGigabytes, outcome)
 }
 
 func (rep *report) measureLanguage(b *bench, language *languages.Language) error {

@@ -44,7 +44,6 @@ var pageFunctions = template.FuncMap{
 // A note is a section of notes.md, with each paragraph as one line.
 type note struct {
 	Differs string // what the sides do differently
-	Missed  string // why the row misses its target
 	Behind  string // why the peer is faster
 	Slower  string // why it is slower than at the last release
 }
@@ -57,9 +56,7 @@ func notes() map[string]note {
 		var n note
 		for paragraph := range strings.SplitSeq(text, "\n\n") {
 			line := strings.Join(strings.Fields(paragraph), " ")
-			if cause, ok := strings.CutPrefix(line, "Missed: "); ok {
-				n.Missed = cause
-			} else if cause, ok := strings.CutPrefix(line, "Slower: "); ok {
+			if cause, ok := strings.CutPrefix(line, "Slower: "); ok {
 				n.Slower = cause
 			} else if cause, ok := strings.CutPrefix(line, "Behind: "); ok {
 				n.Behind = cause
@@ -83,8 +80,6 @@ func (rep *report) Named(prefix string) []result {
 	return slices.DeleteFunc(rep.Measured(), func(r result) bool { return !strings.HasPrefix(r.Name, prefix) })
 }
 
-func (rep *report) Missed() []result { return slices.DeleteFunc(rep.Measured(), result.Reached) }
-
 // Slowed returns the rows that are slower than at the last release. A load that rows share counts once.
 func (rep *report) Slowed() (rows []result) {
 	for _, r := range rep.Measured() {
@@ -97,11 +92,6 @@ func (rep *report) Slowed() (rows []result) {
 
 // unexplained returns the paragraphs that notes.md lacks for this run.
 func (rep *report) unexplained() (lacking []string) {
-	for _, r := range rep.Missed() {
-		if notes()[r.Name].Missed == "" {
-			lacking = append(lacking, fmt.Sprintf("notes.md needs a paragraph \"Missed: …\" for %s", r.Name))
-		}
-	}
 	for _, r := range rep.Slowed() {
 		if notes()[r.Name].Slower == "" {
 			lacking = append(lacking, fmt.Sprintf("notes.md needs a paragraph \"Slower: …\" for %s", r.Name))
@@ -160,8 +150,8 @@ func render(dir string) error {
 		}
 	}
 	measured := len(rep.Measured())
-	fmt.Printf("Of %d rows, %d miss their target and %d are slower than at %s; %d more were skipped or failed: %s\n",
-		measured, len(rep.Missed()), len(rep.Slowed()), rep.Release, len(rep.Rows)-measured, filepath.Join(dir, reportFile))
+	fmt.Printf("Of %d rows, %d are slower than at %s; %d more were skipped or failed: %s\n",
+		measured, len(rep.Slowed()), rep.Release, len(rep.Rows)-measured, filepath.Join(dir, reportFile))
 	if !rep.AnyTrial() {
 		for _, line := range rep.unexplained() {
 			fmt.Println(line)

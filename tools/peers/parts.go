@@ -89,18 +89,30 @@ func skippable(err error) bool { return errors.Is(err, errMissing) && !languages
 
 // measureGroup also adds the rows that it could not measure, so that the page shows them.
 func (rep *report) measureGroup(ctx context.Context, o *options, group []row) error {
+	measure := func() (results []result, err error) {
+		err = withBench(ctx, o, func(b *bench) (err error) {
+			b.versions = rep.Versions
+			results, err = b.compare(group)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		return results, nil
+	}
 	var results []result
-	err := withBench(ctx, o, func(b *bench) (err error) {
-		b.versions = rep.Versions
-		results, err = b.compare(group)
-		return err
-	})
+	var err error
+	if o.allowSlower {
+		results, err = measure()
+	} else {
+		results, err = confirmSpeed(measure)
+	}
 	for i, r := range group {
 		res := result{claim: r.claim}
 		switch {
 		case skippable(err):
 			res.Skipped = err.Error()
-		case err != nil:
+		case results == nil:
 			res.Failed, _, _ = strings.Cut(err.Error(), "\n")
 		default:
 			res = results[i]

@@ -31,25 +31,13 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-func TestTargets(t *testing.T) {
-	for _, c := range []struct {
-		claim
-		want bool
-	}{{claim{Target: 2}, true}, {claim{Target: 2.1}, false}, {claim{Timed: true, Target: 2.1}, true}, {claim{Timed: true, Target: 1.9}, false}} {
-		r := result{claim: c.claim, Ours: rounds{{Figure: 90}, {Figure: 4}, {Figure: 3}}, Theirs: rounds{{Figure: 1}, {Figure: 2}, {Figure: 3}}}
-		if r.Reached() != c.want {
-			t.Error(r.Ratio(), r.Verdict())
-		}
-	}
-}
-
-func TestTimeUnderTooLittleLoadIsAMiss(t *testing.T) {
-	for appends, want := range map[int]bool{8000: true, 7000: false} {
-		r := result{claim: claim{Timed: true, Within: 10, Load: 8000}, Ours: rounds{
+func TestTimeUnderTooLittleLoadSaysSo(t *testing.T) {
+	for appends, want := range map[int]string{8000: "", 7000: ", the load fell to 7 k/s"} {
+		r := result{claim: claim{Timed: true, Load: 8000}, Ours: rounds{
 			{Figure: 1, Operations: 8000, Wall: time.Second}, {Figure: 1, Operations: appends, Wall: time.Second},
 		}}
-		if r.Reached() != want {
-			t.Error(appends, r.Verdict())
+		if r.Shortfall() != want {
+			t.Error(appends, r.Shortfall())
 		}
 	}
 }
@@ -225,6 +213,33 @@ func TestSlowerThanTheRelease(t *testing.T) {
 		r := result{claim: claim{Timed: c.timed}, Ours: rounds{{Figure: c.ours}}, Theirs: rounds{{Figure: 1}}, Released: rounds{{Figure: 100}}}
 		if r.Slower() != c.want {
 			t.Error(c, r.ReleaseRatio())
+		}
+	}
+}
+
+func TestRunFailsOnlyIfARowIsSlowerTwice(t *testing.T) {
+	for _, c := range []struct {
+		rates []float64 // of each measurement; the release has 100
+		want  error
+	}{{[]float64{91}, nil}, {[]float64{89, 95}, nil}, {[]float64{89, 80}, errSlower}} {
+		left := c.rates
+		results, err := confirmSpeed(func() ([]result, error) {
+			ours := rounds{{Figure: left[0], Operations: 1, Wall: 1}}
+			left = left[1:]
+			return []result{{Ours: ours, Theirs: ours, Released: rounds{{Figure: 100, Operations: 1, Wall: 1}}}}, nil
+		})
+		if !errors.Is(err, c.want) || len(left) > 0 || results[0].Ours[0].Figure != c.rates[len(c.rates)-1] {
+			t.Error(c, results, err)
+		}
+	}
+}
+
+// A row that needs a new request may be listed here until the release that has it.
+func TestEveryRowWithABrokerIsComparedWithTheRelease(t *testing.T) {
+	unreleased := map[string][]string{"0.4.0": nil}[releaseVersion]
+	for _, r := range allRows() {
+		if r.NoRelease != "" && r.NoRelease != noBroker && !slices.Contains(unreleased, r.Name) {
+			t.Errorf("%s is not compared with %s: %s", r.Name, releaseVersion, r.NoRelease)
 		}
 	}
 }

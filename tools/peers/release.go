@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/dev/releases"
@@ -21,8 +22,8 @@ const (
 const (
 	// noRelease is the value of --release that leaves the comparison out.
 	noRelease = "none"
-	// releaseTarget is the least speed of a row, as a part of its speed at the last release.
-	releaseTarget = 0.9
+	// leastSpeed is that of a row, as a part of its speed at the last release.
+	leastSpeed = 0.9
 )
 
 // buildRelease builds the last release's fitzd from the Git history, and returns its path. The
@@ -53,11 +54,16 @@ func buildRelease() (program string, err error) {
 // withBroker returns a setup that starts another fitzd. Its clients stay those of the source tree.
 func withBroker(program string, ours setup) setup {
 	return func(b *bench) (*load, error) {
-		current := b.broker
-		defer func() { b.broker = current }()
-		b.broker = program
+		defer b.useBroker(program)()
 		return ours(b)
 	}
+}
+
+// useBroker makes the bench start another fitzd, until undo is called.
+func (b *bench) useBroker(program string) (undo func()) {
+	current := b.broker
+	b.broker = program
+	return func() { b.broker = current }
 }
 
 // againstRelease returns the result with the last release as its peer.
@@ -67,7 +73,30 @@ func (r result) againstRelease() result {
 
 // Slower reports whether the row is more than a tenth slower than at the last release.
 func (r result) Slower() bool {
-	return len(r.Released) > 0 && r.speed(median(r.againstRelease().ratios())) < releaseTarget
+	return len(r.Released) > 0 && r.speed(median(r.againstRelease().ratios())) < leastSpeed
+}
+
+var errSlower = errors.New("over a tenth slower than " + releaseVersion + ", also when repeated")
+
+// confirmSpeed measures a group of rows, and once more if one is slower than at the last release, because two
+// starts of one build can differ that much. It returns the latest results, and errSlower for each row that was
+// slower both times.
+func confirmSpeed(measure func() ([]result, error)) ([]result, error) {
+	first, err := measure()
+	if err != nil || !slices.ContainsFunc(first, result.Slower) {
+		return first, err
+	}
+	for _, r := range first {
+		r.print()
+	}
+	fmt.Println("repeating with new processes")
+	second, err := measure()
+	for i, r := range second {
+		if r.Slower() && first[i].Slower() {
+			err = errors.Join(err, fmt.Errorf("%s is %w: %s", r.Name, errSlower, r.ReleaseRatio()))
+		}
+	}
+	return second, err
 }
 
 // ReleaseRatio returns Fitz divided by the last release, or a dash and why there is no figure.

@@ -149,44 +149,12 @@ func (rs rounds) rate() float64 {
 // loadShare is the part of its Load that a round must reach. A round ends with requests that are late.
 const loadShare = 0.95
 
-func (r result) loaded() bool { return r.Load == 0 || r.Ours.rate() >= loadShare*r.Load }
-
-func (r result) Reached() bool {
-	if r.Within > 0 {
-		return r.loaded() && median(r.Ours.figures()) <= float64(r.Within)
-	}
-	return r.speed(median(r.ratios())) >= r.speed(r.Target)
-}
-
-// Goal returns the target, which is a ratio or a time.
-func (r result) Goal() string {
-	switch {
-	case r.Within > 0:
-		return "≤ " + nanoseconds(float64(r.Within))
-	case r.Target == 0:
-		return "–"
-	case r.Timed:
-		return fmt.Sprint("≤ ", r.Target)
-	}
-	return fmt.Sprint("≥ ", r.Target)
-}
-
-// Shortfall says what the load fell to, if it was too low for the row to count.
+// Shortfall says what the load fell to, if it was too low for the row's time to mean what it says.
 func (r result) Shortfall() string {
-	if r.loaded() {
+	if r.Load == 0 || r.Ours.rate() >= loadShare*r.Load {
 		return ""
 	}
 	return fmt.Sprintf(", the load fell to %s/s", count(r.Ours.rate()))
-}
-
-func (r result) Verdict() string {
-	switch {
-	case r.Target == 0 && r.Within == 0:
-		return "no target"
-	case r.Reached():
-		return r.Goal() + ": reached"
-	}
-	return r.Goal() + ": missed" + r.Shortfall()
 }
 
 type side struct {
@@ -215,7 +183,7 @@ func (r result) print() {
 		}
 		fmt.Println()
 	}
-	fmt.Printf("  ratio %s, %s\n  against %s: %s", r.Ratio(), r.Verdict(), releaseVersion, r.ReleaseRatio())
+	fmt.Printf("  ratio %s%s\n  against %s: %s", r.Ratio(), r.Shortfall(), releaseVersion, r.ReleaseRatio())
 	if r.Slower() {
 		fmt.Print(", SLOWER")
 	}

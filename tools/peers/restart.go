@@ -11,9 +11,8 @@ import (
 const (
 	// restartName selects the start after a kill as if it were a row.
 	restartName = "restart"
-	// A start with restartGigabytes takes less than restartTarget.
+	// restartGigabytes is the size of the published restart and transfers.
 	restartGigabytes = 10
-	restartTarget    = 10 * time.Second
 	gigabyte         = 1e9
 )
 
@@ -25,17 +24,7 @@ type restart struct {
 	Took, CPU time.Duration
 }
 
-func (r *restart) String() string {
-	outcome := "missed"
-	if r.Gigabytes < restartGigabytes {
-		outcome = "not measured"
-	} else if r.Took < restartTarget {
-		outcome = "reached"
-	}
-	return fmt.Sprintf("%s Less than %v with %d GB: %s.", r.Summary(), restartTarget, restartGigabytes, outcome)
-}
-
-// Summary describes the measurement without its target.
+// Summary describes the measurement.
 func (r *restart) Summary() string {
 	return fmt.Sprintf("Killed with %g GB of values and records and %s queued messages (%s on disk), "+
 		"the broker served all three again after %s, using %s of CPU.",
@@ -49,7 +38,7 @@ func (rep *report) measureRestart(b *bench) error {
 	if err := r.measure(b); err != nil {
 		return err
 	}
-	fmt.Printf("%s: %s\n", restartName, r)
+	fmt.Printf("%s: %s\n", restartName, r.Summary())
 	rep.Restart = r
 	return nil
 }

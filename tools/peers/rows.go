@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"slices"
-	"time"
 )
 
 // A claim is what the page says about a row. notes.md has the rest.
@@ -11,15 +10,13 @@ type claim struct {
 	Name      string
 	Work      string
 	Peer      string
-	Operation string        // what is counted, in the singular
-	Timed     bool          // the figure is the median time of an operation, not a rate
-	Tail      bool          `json:",omitempty"` // that time is the 99th percentile
-	CPU       bool          `json:",omitempty"` // that time is the server's CPU time for an operation
-	Durable   bool          `json:",omitempty"` // the load writes to disk, so a round lasts at least durableRound
-	Load      float64       `json:",omitempty"` // operations a second that each round must reach for its time to count
-	Within    time.Duration `json:",omitempty"` // a target for our time alone, in place of Target
-	Target    float64       // for ours divided by the peer's: the least of a rate, the most of a time; 0 for none
-	NoRelease string        `json:",omitempty"` // why the last release's broker cannot serve the load
+	Operation string  // what is counted, in the singular
+	Timed     bool    // the figure is the median time of an operation, not a rate
+	Tail      bool    `json:",omitempty"` // that time is the 99th percentile
+	CPU       bool    `json:",omitempty"` // that time is the server's CPU time for an operation
+	Durable   bool    `json:",omitempty"` // the load writes to disk, so a round lasts at least durableRound
+	Load      float64 `json:",omitempty"` // operations a second that each round should reach; the report says if one does not
+	NoRelease string  `json:",omitempty"` // why the last release's broker cannot serve the load
 }
 
 // A row is one comparison.

@@ -8,18 +8,16 @@ import (
 )
 
 const (
-	failoverTarget = 3 * time.Second
-	deepFactor     = 5 // times --largest messages are queued in cluster-failover-deep
-	probeInterval  = 50 * time.Millisecond
-	probeTime      = time.Second
+	deepFactor    = 5 // times --largest messages are queued in cluster-failover-deep
+	probeInterval = 50 * time.Millisecond
+	probeTime     = time.Second
 
 	deepFailoverName = "cluster-failover-deep"
 )
 
 func clusterRows() []row {
-	const restarts = "restarts nodes" // atRelease covers only the setup, so a killed node would return as the current build
 	failover := func(name, work, peer string) claim {
-		return claim{Name: name, Work: work, Peer: peer, Operation: "failover", Timed: true, Within: failoverTarget, NoRelease: restarts}
+		return claim{Name: name, Work: work, Peer: peer, Operation: "failover", Timed: true}
 	}
 	const resume = "first write after losing the leader"
 	return []row{
@@ -34,12 +32,12 @@ func clusterRows() []row {
 		},
 		{
 			claim: claim{Name: "cluster-64-jetstream", Work: "replicated writes, 64 clients", Peer: "JetStream, 3 nodes", Operation: "write",
-				Durable: true, Target: 2},
+				Durable: true},
 			ours: atLeader(fitzSystem), peer: atLeader(jetStreamSystem),
 		},
-		{claim: claim{Name: "cluster-64-etcd", Peer: "etcd, 3 members", Target: 2}, sameAs: "cluster-64-jetstream", peer: atLeader(etcdSystem)},
+		{claim: claim{Name: "cluster-64-etcd", Peer: "etcd, 3 members"}, sameAs: "cluster-64-jetstream", peer: atLeader(etcdSystem)},
 		{
-			claim:  claim{Name: "cluster-cpu", Work: "the leader's CPU time for a write, 64 clients", Peer: "Fitz, single", Timed: true, CPU: true, Target: 1.5},
+			claim:  claim{Name: "cluster-cpu", Work: "the leader's CPU time for a write, 64 clients", Peer: "Fitz, single", Timed: true, CPU: true},
 			sameAs: "cluster-64-jetstream", peer: on(fitzServer, writing(fitzSystem.dial, crowd, 1)),
 		},
 	}

@@ -11,7 +11,7 @@ import (
 func commitRows() []row {
 	return []row{{
 		claim: claim{Name: "commit-64", Work: "put, append and send atomically, 64 clients on the same routes", Peer: redisSynced,
-			Operation: "commit", Durable: true, Target: 0.7},
+			Operation: "commit", Durable: true},
 		ours: on(fitzServer, writing(sharedPlace(commitFitz), crowd, 1)),
 		peer: on(flushing+redisServer, writing(sharedPlace(commitRedis), crowd, 1)),
 	}}

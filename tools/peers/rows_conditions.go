@@ -27,7 +27,7 @@ func conditionRows() []row {
 	return []row{
 		{
 			claim: claim{Name: "listed-pair-64", Work: "acquire and release, 64 deep, while three kinds of selector are listed",
-				Peer: "Fitz, no lister", Operation: "pair", Target: 0.8},
+				Peer: "Fitz, no lister", Operation: "pair"},
 			ours: on(fitzServer, withLister(pair64, oneArea+"*", "lease://*/area-1/*", "lease://*/*/job-7")), peer: on(fitzServer, withLister(pair64)),
 		},
 		{
@@ -52,11 +52,11 @@ func conditionRows() []row {
 			claim: claim{Name: "follower-64", Work: "replicated writes through a follower, 64 clients", Peer: atLeader, Operation: "write", Durable: true},
 			ours:  atMember(fitzSystem, 1, send), peer: atMember(fitzSystem, 0, send),
 		},
-		slow(claim{Name: "slow-kv", Work: "one PUT with sync, 64 clients", Target: 0.9}, put, set),
-		slow(claim{Name: "slow-queue", Work: "64 senders of one queue", Target: 0.9},
+		slow(claim{Name: "slow-kv", Work: "one PUT with sync, 64 clients"}, put, set),
+		slow(claim{Name: "slow-queue", Work: "64 senders of one queue"},
 			writing(sharedPlace(enqueueFitz), crowd, 1), writing(sharedPlace(addSharedRedis), crowd, 1)),
 		slow(claim{Name: "slow-lone", Work: "one PUT with sync, 1 client"}, writing(putFitz, 1, 1), writing(setRedis, 1, 1)),
-		slow(claim{Name: "slow-open", Work: "p99 of 8,000 PUTs a second", Timed: true, Tail: true, Load: openRate, Target: 1.4},
+		slow(claim{Name: "slow-open", Work: "p99 of 8,000 PUTs a second", Timed: true, Tail: true, Load: openRate},
 			openLoad(put), openLoad(set)),
 	}
 }

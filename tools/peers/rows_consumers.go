@@ -25,8 +25,7 @@ func consumerRows() []row {
 	consumer := func(name, work string, ordered bool) row {
 		return row{
 			claim: claim{
-				Name: name, Work: work, Peer: "nats.go, fsync", Operation: "record", Durable: true, Target: 1,
-				NoRelease: "it has no stream consumers",
+				Name: name, Work: work, Peer: "nats.go, fsync", Operation: "record", Durable: true,
 			},
 			sdk:  true,
 			ours: consume.on(fitzServer, fitzConsumer(ordered)),

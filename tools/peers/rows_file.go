@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"syscall"
-	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -23,19 +22,18 @@ const (
 func fileRows() []row {
 	return []row{
 		{
-			claim: claim{Name: "file-upload", Work: "Go SDK, upload in MB", Peer: "socket copy, fsync", Operation: "MB", Durable: true,
-				Target: 0.7},
-			sdk: true, ours: on(fitzServer, uploading(fitzShelf)), peer: on(copyServer, uploading(copyShelf)),
+			claim: claim{Name: "file-upload", Work: "Go SDK, upload in MB", Peer: "socket copy, fsync", Operation: "MB", Durable: true},
+			sdk:   true, ours: on(fitzServer, uploading(fitzShelf)), peer: on(copyServer, uploading(copyShelf)),
 		},
 		{claim: claim{Name: "file-upload-nats", Peer: "NATS object store, no fsync"}, sameAs: "file-upload", peer: on(jetStreamServer, uploading(objectShelf))},
 		{
-			claim: claim{Name: "file-download", Work: "Go SDK, download in MB", Peer: "socket copy", Operation: "MB", Target: 0.5},
+			claim: claim{Name: "file-download", Work: "Go SDK, download in MB", Peer: "socket copy", Operation: "MB"},
 			sdk:   true, ours: on(fitzServer, downloading(fitzShelf)), peer: on(copyServer, downloading(copyShelf)),
 		},
 		{claim: claim{Name: "file-download-nats", Peer: "NATS object store"}, sameAs: "file-download", peer: on(jetStreamServer, downloading(objectShelf))},
 		{
 			claim: claim{Name: "file-renew", Work: "p99 of lease renewals during an upload at 20 Mbit/s", Peer: "Fitz, idle link",
-				Operation: "renewal", Timed: true, Tail: true, Within: 100 * time.Millisecond},
+				Operation: "renewal", Timed: true, Tail: true},
 			sdk: true, ours: on(fitzServer, renewingDuringUpload), peer: on(fitzServer, renewingAlone),
 		},
 	}

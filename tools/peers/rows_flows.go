@@ -14,14 +14,13 @@ const (
 
 // flowRows compare fan-out and fan-in with BullMQ's flows, and checkpoints with KV writes.
 func flowRows() []row {
-	const noRelease = "it has no flows"
 	flows := task{Do: runFlows, Jobs: 16, Batch: childrenPerFlow, Concurrency: crowd}
 	consume := task{Do: consumeJobs, Jobs: 500, Concurrency: crowd}
 	return []row{
 		{
 			claim: claim{
 				Name: "flow-children", Work: "TypeScript SDK, a parent with 100 children", Peer: "BullMQ, fsync",
-				Operation: "flow", Durable: true, Target: 5, NoRelease: noRelease,
+				Operation: "flow", Durable: true,
 			},
 			ours: flows.on(fitzServer, withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue))),
 			peer: flows.on(flushing+redisServer, bullMQ),
@@ -29,7 +28,7 @@ func flowRows() []row {
 		{
 			claim: claim{
 				Name: "flow-checkpoints", Work: "Go SDK, jobs with 10 checkpoints, 64 at once", Peer: "Fitz, 10 KV writes",
-				Operation: "job", Durable: true, Target: 0.8, NoRelease: noRelease,
+				Operation: "job", Durable: true,
 			},
 			sdk:  true,
 			ours: consume.on(fitzServer, withBacklog(fitzBacklog, savingWorker(saveStep))),

@@ -18,16 +18,15 @@ const (
 )
 
 func httpRows() []row {
-	const unreleased = "it has no HTTP API"
 	return []row{
 		{
 			claim: claim{Name: "http-kv-64", Work: "one synced write over HTTP, 64 clients", Peer: "etcd, HTTP gateway",
-				Operation: "write", Durable: true, Target: 3, NoRelease: unreleased},
+				Operation: "write", Durable: true},
 			ours: on(fitzHTTPServer, writing(setOverHTTP, crowd, 1)), peer: on(flushing+etcdHTTPServer, writing(putEtcdOverHTTP, crowd, 1)),
 		},
 		{
 			claim: claim{Name: "http-send-64", Work: "64 senders of one queue, over HTTP", Peer: "Fitz, own protocol",
-				Operation: "message", Durable: true, Target: 0.5, NoRelease: unreleased},
+				Operation: "message", Durable: true},
 			ours: on(fitzHTTPServer, writing(sharedPlace(sendOverHTTP), crowd, 1)), peer: on(fitzServer, writing(sharedPlace(enqueueFitz), crowd, 1)),
 		},
 	}

@@ -9,6 +9,9 @@ import (
 // sendersOfJobs is the number of send calls that a client has in flight.
 const sendersOfJobs = 4
 
+// plainQueue is the peer of the rows that show what an option of jobs costs.
+const plainQueue = "Fitz, plain queue"
+
 // Actions of a task.
 const (
 	sendJobs    = "send"
@@ -27,6 +30,7 @@ type task struct {
 	Prefetch    int    `json:"prefetch"`
 	Priorities  int    `json:"priorities"` // over which the jobs are spread; only the Node.js client has them
 	Groups      int    `json:"groups"`     // the same
+	MaxAttempts uint32 `json:"-"`          // of each job; only the Go client has it
 }
 
 func sending(jobs int) task {
@@ -46,15 +50,15 @@ func jobsRows() []row {
 	send, consume := sending(20*jobsPerRequest), task{Do: consumeJobs, Jobs: 4_000, Concurrency: crowd}
 	const sendWork, consumeWork = " SDK, send 200 a call", " SDK, consume 64 at once"
 
-	bull := func(name, work string, target float64, t task) row {
+	bull := func(name, work string, t task) row {
 		return row{
-			claim: claim{Name: name, Work: "TypeScript" + work, Peer: "BullMQ, fsync", Target: target},
+			claim: claim{Name: name, Work: "TypeScript" + work, Peer: "BullMQ, fsync"},
 			ours:  t.on(fitzServer, withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue))),
 			peer:  t.on(flushing+redisServer, bullMQ),
 		}
 	}
 	// jet returns two rows: JetStream with Fitz's durability, and with its default.
-	jet := func(name, work, library string, target float64, t task, ours, theirs workerStarter) []row {
+	jet := func(name, work, library string, t task, ours, theirs workerStarter) []row {
 		peer := withBacklog(jetBacklog, theirs)
 		return []row{
 			{
@@ -63,7 +67,7 @@ func jobsRows() []row {
 				peer:  t.on(flushing+jetStreamServer, peer),
 				sdk:   library == "nats.go", // only this process can be profiled
 			},
-			{claim: claim{Name: name, Peer: library + ", no fsync", Target: target}, sameAs: name + "-sync", peer: t.on(jetStreamServer, peer)},
+			{claim: claim{Name: name, Peer: library + ", no fsync"}, sameAs: name + "-sync", peer: t.on(jetStreamServer, peer)},
 		}
 	}
 	echo := func(name, work string, t task) row {
@@ -78,18 +82,19 @@ func jobsRows() []row {
 
 	rows := slices.Concat(
 		[]row{
-			bull("jobs-ts-send", sendWork, 8, send),
-			bull("jobs-ts-64", consumeWork, 2, consume),
-			bull("jobs-ts-1", " SDK, consume 1 at a time", 1.2, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1}),
-			bull("jobs-ts-prefetch", " SDK, consume 1, prefetch 64", 0, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1, Prefetch: crowd}),
+			bull("jobs-ts-send", sendWork, send),
+			bull("jobs-ts-64", consumeWork, consume),
+			bull("jobs-ts-1", " SDK, consume 1 at a time", task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1}),
+			bull("jobs-ts-prefetch", " SDK, consume 1, prefetch 64", task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1, Prefetch: crowd}),
 		},
 		controlRows(consume),
-		jet("jobs-py-send", "Python"+sendWork, "nats-py", 0, send, python, natsPy),
-		jet("jobs-py-64", "Python"+consumeWork, "nats-py", 1.5, consume, python, natsPy),
-		jet("jobs-go-send", "Go"+sendWork, "nats.go", 0, send, goSDKWorker, natsGoWorker),
-		jet("jobs-go-64", "Go"+consumeWork, "nats.go", 1, consume, goSDKWorker, natsGoWorker),
-		jet("jobs-rs-send", "Rust"+sendWork, "async-nats", 0, send, rust, asyncNATS),
-		jet("jobs-rs-64", "Rust"+consumeWork, "async-nats", 0, consume, rust, asyncNATS),
+		jet("jobs-py-send", "Python"+sendWork, "nats-py", send, python, natsPy),
+		jet("jobs-py-64", "Python"+consumeWork, "nats-py", consume, python, natsPy),
+		jet("jobs-go-send", "Go"+sendWork, "nats.go", send, goSDKWorker, natsGoWorker),
+		jet("jobs-go-64", "Go"+consumeWork, "nats.go", consume, goSDKWorker, natsGoWorker),
+		lastAttemptRows(consume),
+		jet("jobs-rs-send", "Rust"+sendWork, "async-nats", send, rust, asyncNATS),
+		jet("jobs-rs-64", "Rust"+consumeWork, "async-nats", consume, rust, asyncNATS),
 		[]row{echo("jobs-net-send", sendWork, send), echo("jobs-net-64", consumeWork, consume)},
 		[]row{celeryRow()},
 	)
@@ -104,8 +109,7 @@ func celeryRow() row {
 	group := task{Do: sendJobs, Jobs: 200}
 	return row{
 		claim: claim{
-			Name: "celery", Work: "Celery, groups of 200 tasks with results, 4 processes", Peer: "Redis, fsync", Target: 1,
-			NoRelease: "it has no job control",
+			Name: "celery", Work: "Celery, groups of 200 tasks with results, 4 processes", Peer: "Redis, fsync",
 		},
 		ours: group.on(fitzServer, withoutBacklog(celeryProgram.worker("fitz", stockName))),
 		peer: group.on(flushing+redisServer, withoutBacklog(celeryProgram.worker("redis", stockName))),
@@ -115,7 +119,7 @@ func celeryRow() row {
 // controlRows consume jobs with priorities, and jobs in groups, beside BullMQ's priorities and a
 // plain queue.
 func controlRows(consume task) []row {
-	const plainQueue, bullPriorities = "Fitz, plain queue", "BullMQ with priorities, fsync"
+	const bullPriorities = "BullMQ with priorities, fsync"
 	prioritized, grouped := consume, consume
 	prioritized.Priorities, grouped.Groups = 10, 1_000
 	plain := consume.on(fitzServer, withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue)))
@@ -127,13 +131,30 @@ func controlRows(consume task) []row {
 		rows = append(rows, row{
 			claim: claim{
 				Name: r.name, Work: "TypeScript SDK, consume 64 at once, " + r.work, Peer: bullPriorities,
-				NoRelease: "it has no job control",
 			},
 			ours: r.task.on(fitzServer, fitzFilledByNode),
 			peer: prioritized.on(flushing+redisServer, bullMQ),
 		}, row{claim: claim{Name: r.name + "-plain", Peer: plainQueue}, sameAs: r.name, peer: plain})
 	}
 	return rows
+}
+
+// lastAttemptRows consume jobs with max_attempts=1, whose reservations are stored before their handlers start.
+func lastAttemptRows(consume task) []row {
+	const name = "jobs-go-once"
+	once, side := consume, withBacklog(fitzBacklog, goSDKWorker)
+	once.MaxAttempts = 1
+	plain := consume.on(fitzServer, side)
+	return []row{
+		{
+			claim: claim{Name: name, Work: "Go SDK, consume 64 at once, max_attempts=1", Peer: plainQueue},
+			ours:  once.on(fitzServer, side), peer: plain, sdk: true,
+		},
+		{
+			claim:  claim{Name: name + "-cpu", Work: "the broker's CPU time for such a job", Peer: plainQueue, Timed: true, CPU: true},
+			sameAs: name, peer: plain,
+		},
+	}
 }
 
 // on returns the setup in which a side's worker repeats the task against a server of that kind.
@@ -177,7 +198,7 @@ func (t task) emptyEachRound(l *load, w worker, jobs backlog) {
 	l.refill = func() error {
 		t.Jobs = max(t.Jobs, int(rate*l.least.Seconds()*backlogMargin))
 		fill := sending(t.Jobs)
-		fill.Priorities, fill.Groups = t.Priorities, t.Groups
+		fill.Priorities, fill.Groups, fill.MaxAttempts = t.Priorities, t.Groups, t.MaxAttempts
 		return jobs.fill(fill)
 	}
 	l.steps = []step{func() (int, error) {

@@ -15,20 +15,20 @@ func kvRows() []row {
 	}
 	set := on(flushing+redisServer, writing(setRedis, crowd, 1))
 	return []row{
-		put(claim{Name: "kv-put-1", Work: "one PUT with sync, 1 client", Target: 1}, 1),
-		put(claim{Name: "kv-put-64", Work: "one PUT with sync, 64 clients", Target: 3}, crowd),
-		{claim: claim{Name: "kv-set-64", Peer: redisSynced, Target: 0.85}, sameAs: "kv-put-64", peer: set},
+		put(claim{Name: "kv-put-1", Work: "one PUT with sync, 1 client"}, 1),
+		put(claim{Name: "kv-put-64", Work: "one PUT with sync, 64 clients"}, crowd),
+		{claim: claim{Name: "kv-set-64", Peer: redisSynced}, sameAs: "kv-put-64", peer: set},
 		{
 			claim: claim{Name: "kv-three", Work: "BEGIN, PUT, COMMIT, 64 clients", Peer: redisSynced, Operation: "write", Durable: true},
 			ours:  on(fitzServer, writing(beginningAhead(kvTransaction), crowd, 1)), peer: set,
 		},
 		{
 			claim: claim{Name: "kv-one-keyspace", Work: "64 writers of one keyspace, through the Go SDK", Peer: "go-redis, fsync",
-				Operation: "write", Durable: true, Target: 1.2},
+				Operation: "write", Durable: true},
 			sdk: true, ours: on(fitzServer, putSDK), peer: on(flushing+redisServer, setGoRedis),
 		},
 		{
-			claim: claim{Name: "kv-read", Work: "a lone get, 64 clients", Peer: "Redis", Operation: "read", Target: 0.9},
+			claim: claim{Name: "kv-read", Work: "a lone get, 64 clients", Peer: "Redis", Operation: "read"},
 			ours:  on(fitzServer, getting(putFitz, readKeyFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
 		},
 	}

@@ -23,15 +23,15 @@ const (
 
 func leaseRows() []row {
 	return []row{
-		lockRow(claim{Name: "pair", Work: "acquire and release, 50 connections", Operation: "pair", Target: 1}, pairs(1)),
-		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1}, pairs(deeper)),
+		lockRow(claim{Name: "pair", Work: "acquire and release, 50 connections", Operation: "pair"}, pairs(1)),
+		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair"}, pairs(deeper)),
 		{
-			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.6},
+			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant"},
 			ours:  on(fitzServer, expireFitz), peer: on(redisServer, expireRedis),
 		},
-		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal", Target: 1.2}, renewals),
+		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal"}, renewals),
 		{
-			claim: claim{Name: "watch", Work: "one change to 100 watchers, in bursts of 64", Peer: "NATS core", Operation: "delivery", Target: 1.3},
+			claim: claim{Name: "watch", Work: "one change to 100 watchers, in bursts of 64", Peer: "NATS core", Operation: "delivery"},
 			ours:  on(fitzServer, watchFitz), peer: on(natsServer, watchNATS),
 		},
 	}

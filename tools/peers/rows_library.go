@@ -25,7 +25,7 @@ const noBroker = "a library"
 
 func libraryRows() []row {
 	return []row{matchRow(10), {
-		claim: claim{Name: "decode", Work: "decoding ACQUIRE", Peer: "hand-written", Operation: "message", Timed: true, Target: 1.25, NoRelease: noBroker},
+		claim: claim{Name: "decode", Work: "decoding ACQUIRE", Peer: "hand-written", Operation: "message", Timed: true, NoRelease: noBroker},
 		ours:  decoding((*wire.LeaseAcquireRequestView).DecodeValue), peer: decoding(decodeByHand),
 	}}
 }
@@ -33,7 +33,7 @@ func libraryRows() []row {
 func matchRow(thousands int) row {
 	return row{
 		claim: claim{Name: fmt.Sprintf("match-%dk", thousands), Work: fmt.Sprintf("wildcard match, %d k subscriptions", thousands),
-			Peer: "NATS gsl", Operation: "route", Target: 2.5, NoRelease: noBroker},
+			Peer: "NATS gsl", Operation: "route", NoRelease: noBroker},
 		ours: matching(1000*thousands, func() matcher { return newIndex() }),
 		peer: matching(1000*thousands, func() matcher { return sublist{gsl.NewSublist[int]()} }),
 	}

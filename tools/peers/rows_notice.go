@@ -18,7 +18,7 @@ func noticeRows() []row {
 		noticeRow("notice-50", "256 bytes to 50 wildcard subscribers", 50),
 		noticeRow("notice-1000", "256 bytes to 1,000 wildcard subscribers", 1000),
 		{
-			claim: claim{Name: "notice-serial", Work: "serial publish to delivery", Peer: "NATS core", Operation: "delivery", Timed: true, Target: 1.25},
+			claim: claim{Name: "notice-serial", Work: "serial publish to delivery", Peer: "NATS core", Operation: "delivery", Timed: true},
 			ours:  on(fitzServer, oneByOne(dialFitzTopic)), peer: on(natsServer, oneByOne(dialNATSTopic)),
 		},
 	}
@@ -26,7 +26,7 @@ func noticeRows() []row {
 
 func noticeRow(name, work string, subscribers int) row {
 	return row{
-		claim: claim{Name: name, Work: work, Peer: "NATS core", Operation: "delivery", Target: 1},
+		claim: claim{Name: name, Work: work, Peer: "NATS core", Operation: "delivery"},
 		ours:  on(fitzServer, inBursts(dialFitzTopic, subscribers)),
 		peer:  on(natsServer, inBursts(dialNATSTopic, subscribers)),
 	}

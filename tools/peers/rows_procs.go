@@ -14,7 +14,7 @@ const (
 func besideRows() []row {
 	return []row{{
 		claim: claim{Name: "lease-beside", Work: "p99 of a lease pair during 8,000 synced appends a second", Peer: redisSynced,
-			Operation: "append", Timed: true, Tail: true, Durable: true, Within: 10 * time.Millisecond, Load: besideRate},
+			Operation: "append", Timed: true, Tail: true, Durable: true, Load: besideRate},
 		ours: on(fitzServer, leaseBeside((*bench).dialFitz, appendFitz)),
 		peer: on(flushing+redisServer, leaseBeside((*bench).dialRedis, addRedis)),
 	}}

@@ -19,16 +19,16 @@ func queueRows() []row {
 	return []row{
 		{
 			claim: claim{Name: "queue-sync", Work: "send, reserve, complete, 64 clients of one queue", Peer: "JetStream, fsync",
-				Operation: "message", Durable: true, Target: 10},
+				Operation: "message", Durable: true},
 			ours: on(fitzServer, working(dialFitzQueue)), peer: on(flushing+jetStreamServer, working(dialJetQueue)),
 		},
-		{claim: claim{Name: "queue-plain", Peer: "JetStream, no fsync", Target: 1}, sameAs: "queue-sync", peer: on(jetStreamServer, working(dialJetQueue))},
-		send(claim{Name: "queue-send", Work: "send with fsync, 1 client", Target: 0.7}, 1, enqueueFitz, addRedis),
-		send(claim{Name: "queue-send-64", Work: "64 senders of one queue", Target: 0.9}, crowd,
+		{claim: claim{Name: "queue-plain", Peer: "JetStream, no fsync"}, sameAs: "queue-sync", peer: on(jetStreamServer, working(dialJetQueue))},
+		send(claim{Name: "queue-send", Work: "send with fsync, 1 client"}, 1, enqueueFitz, addRedis),
+		send(claim{Name: "queue-send-64", Work: "64 senders of one queue"}, crowd,
 			sharedPlace(enqueueFitz), sharedPlace(addSharedRedis)),
 		{
 			claim: claim{Name: "queue-depth", Work: "RESERVE at a depth of 1,000,000", Peer: "Fitz, at 1,000", Operation: "message",
-				Timed: true, Durable: true, Target: 1.2},
+				Timed: true, Durable: true},
 			ours: on(fitzServer, func(b *bench, s *server) (*load, error) { return b.reserveAt(s, b.largest) }),
 			peer: on(fitzServer, func(b *bench, s *server) (*load, error) { return b.reserveAt(s, smallest) }),
 		},

@@ -27,13 +27,13 @@ func rpcRows() []row {
 		return row{claim: c, ours: on(fitzServer, calling(fitzWorker, fitzCaller, callers)), peer: on(natsServer, calling(natsWorker, natsCaller, callers))}
 	}
 	rows := []row{
-		calls(claim{Name: "call-serial", Work: "serial call through 2 workers", Timed: true, Target: 1.25}, 1),
-		calls(claim{Name: "call-50", Work: "50 callers, 2 workers", Target: 1}, 50),
+		calls(claim{Name: "call-serial", Work: "serial call through 2 workers", Timed: true}, 1),
+		calls(claim{Name: "call-50", Work: "50 callers, 2 workers"}, 50),
 	}
 	for _, size := range bodySizes {
 		work := fmt.Sprintf("Go SDK, echo %sB, %d at once", count(float64(size.bytes)), bodyWorkers)
 		rows = append(rows, row{
-			claim: claim{Name: "body-call-" + size.name, Work: work, Peer: "nats.go", Operation: "call", Target: 1},
+			claim: claim{Name: "body-call-" + size.name, Work: work, Peer: "nats.go", Operation: "call"},
 			sdk:   true, ours: on(fitzServer, tripping(callTripFitz, size.bytes)), peer: on(natsServer, tripping(callTripNATS, size.bytes)),
 		})
 	}

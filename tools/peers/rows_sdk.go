@@ -24,15 +24,15 @@ const (
 func sdkRows() []row {
 	return []row{
 		{
-			claim: claim{Name: "sdk-pair", Work: "serial pair through the Go SDK", Peer: "go-redis", Operation: "pair", Target: 1},
+			claim: claim{Name: "sdk-pair", Work: "serial pair through the Go SDK", Peer: "go-redis", Operation: "pair"},
 			sdk:   true, ours: on(fitzServer, pairSDK), peer: on(redisServer, pairGoRedis),
 		},
 		{
-			claim: claim{Name: "list", Work: "listing 5,000, through the Go SDKs", Peer: "NATS KV", Operation: "listing", Target: 10},
+			claim: claim{Name: "list", Work: "listing 5,000, through the Go SDKs", Peer: "NATS KV", Operation: "listing"},
 			sdk:   true, ours: on(fitzServer, listAll), peer: on(jetStreamServer, listKV),
 		},
 		{
-			claim: claim{Name: "page", Work: "listing 500 of 1,000,000, through the Go SDKs", Peer: "etcd", Operation: "listing", Target: 5},
+			claim: claim{Name: "page", Work: "listing 500 of 1,000,000, through the Go SDKs", Peer: "etcd", Operation: "listing"},
 			sdk:   true, ours: on(fitzServer, listArea), peer: on(etcdServer, listEtcd),
 		},
 	}

@@ -18,7 +18,7 @@ import (
 
 func storeRows() []row {
 	return []row{{
-		claim: claim{Name: "store-64", Work: "synced store writes, 64 writers", Peer: "a plain file", Operation: "write", Durable: true, Target: 0.6,
+		claim: claim{Name: "store-64", Work: "synced store writes, 64 writers", Peer: "a plain file", Operation: "write", Durable: true,
 			NoRelease: noBroker},
 		ours: submitting(openStore), peer: submitting(openFloor),
 	}}

@@ -24,13 +24,13 @@ func streamRows() []row {
 	return []row{
 		{
 			claim: claim{Name: "stream-64", Work: "commit of one record, 64 writers", Peer: "JetStream, fsync", Operation: "record",
-				Durable: true, Target: 4},
+				Durable: true},
 			ours: on(fitzServer, writing(appendFitz, crowd, 1)), peer: on(flushing+jetStreamServer, writing(publishJetStream, crowd, 1)),
 		},
-		{claim: claim{Name: "stream-xadd-64", Peer: redisSynced, Target: 0.75}, sameAs: "stream-64", peer: add},
+		{claim: claim{Name: "stream-xadd-64", Peer: redisSynced}, sameAs: "stream-64", peer: add},
 		{
 			claim: claim{Name: "stream-one-log", Work: "64 writers of one stream, through the Go SDK", Peer: "go-redis, fsync",
-				Operation: "record", Durable: true, Target: 1.25},
+				Operation: "record", Durable: true},
 			sdk: true, ours: on(fitzServer, appendSDK), peer: on(flushing+redisServer, addGoRedis),
 		},
 		{
@@ -39,16 +39,16 @@ func streamRows() []row {
 			ours: on(fitzServer, writing(appendFitz, 1, commitRecords)), peer: on(flushing+redisServer, writing(addRedis, 1, commitRecords)),
 		},
 		{
-			claim:  claim{Name: "stream-batch", Peer: "JetStream, no fsync", Target: 0.5},
+			claim:  claim{Name: "stream-batch", Peer: "JetStream, no fsync"},
 			sameAs: "stream-xadd-100", peer: on(jetStreamServer, writing(publishJetStream, 1, asyncWindow)),
 		},
 		{
-			claim: claim{Name: "stream-read", Work: "reading 1,000,000 records in order", Peer: "JetStream", Operation: "record", Target: 1},
+			claim: claim{Name: "stream-read", Work: "reading 1,000,000 records in order", Peer: "JetStream", Operation: "record"},
 			ours:  on(fitzServer, readFitz), peer: on(jetStreamServer, readJetStream),
 		},
 		{
 			claim: claim{Name: "follow-busy", Work: "commit to follower, one busy log, p99", Peer: "JetStream, fsync", Operation: "record",
-				Timed: true, Tail: true, Durable: true, Target: 1.5},
+				Timed: true, Tail: true, Durable: true},
 			ours: on(fitzServer, followFitz), peer: on(flushing+jetStreamServer, followJetStream),
 		},
 	}

@@ -8,12 +8,12 @@ func sustainedRows() []row {
 	return []row{
 		{
 			claim: claim{Name: "sustained-put", Work: "one PUT with sync, 64 clients, 20 s without a pause",
-				Peer: redisSynced, Operation: "write", Durable: true, Target: 0.7},
+				Peer: redisSynced, Operation: "write", Durable: true},
 			ours: on(fitzServer, sustaining(putFitz)), peer: on(flushing+redisServer, sustaining(setRedis)),
 		},
 		{
 			claim: claim{Name: "sustained-append", Work: "commit of one record, 64 writers, 20 s without a pause",
-				Peer: redisSynced, Operation: "record", Durable: true, Target: 0.75},
+				Peer: redisSynced, Operation: "record", Durable: true},
 			ours: on(fitzServer, sustaining(appendFitz)), peer: on(flushing+redisServer, sustaining(addRedis)),
 		},
 	}

@@ -21,7 +21,7 @@ func watchRows() []row {
 	return []row{{
 		claim: claim{
 			Name: "kv-watch", Work: "100 watchers of 2,000 keys, through the Go SDKs", Peer: "etcd", Operation: "change",
-			Durable: true, Target: 1, NoRelease: "its watchers read every key after each write",
+			Durable: true,
 		},
 		sdk:  true,
 		ours: on(fitzServer, watching(putFitz, watchPrefixFitz)),

@@ -45,6 +45,7 @@ var (
 type trio struct {
 	system
 	layout  *localcluster.Cluster // addresses and directories
+	broker  string                // the fitzd of all members, also of one that is restarted in a round
 	servers [members]*server      // nil while a member is down
 }
 
@@ -67,11 +68,12 @@ func (b *bench) newTrio(of system) (*trio, error) {
 			return nil, err
 		}
 	}
-	return &trio{system: of, layout: layout}, nil
+	return &trio{system: of, layout: layout, broker: b.broker}, nil
 }
 
 // whole starts the members that are down, and returns the index of the leader once the others are up to date.
 func (t *trio) whole(b *bench) (leader int, err error) {
+	defer b.useBroker(t.broker)()
 	for i, n := range t.layout.Nodes {
 		if t.servers[i] != nil {
 			continue

@@ -209,7 +209,7 @@ tasks:
       - task: check:peers
       - task: test:peers:ci
       - task: bench:peers
-        vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers"}
+        vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --allow-slower --out .task/peers"}
       - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
       - cargo clippy --quiet --locked --target-dir .task/peers-rust --manifest-path tools/peers/jobs/rust/Cargo.toml -- -D warnings
 
