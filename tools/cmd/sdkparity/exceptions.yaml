@@ -110,6 +110,7 @@
     python: [attribute, metric]
     rust: [connect_options.inject, connect_options.extract, connect_options.opentelemetry]
     dotnet: [telemetry.*]
+    rust dotnet: [connect_options.omit_route_in_span_names] # the others have it on their OpenTelemetry adapter
   spelled:
     go: {operation: operation_info, event.err: event.error}
 
