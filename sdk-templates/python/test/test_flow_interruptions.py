@@ -72,17 +72,16 @@ async def one_delivery(
 async def test_a_handler_resends_its_value_through_a_long_outage(broker: dict[str, str]) -> None:
     down, shipped = asyncio.Event(), list[str]()
 
-    async def ship() -> str:
+    async def ship(m: Any) -> str:
         shipped.append("parcel")
         faults.clock.advance(1)
-        await client.queue.info(run.route)  # the reservation is stored
-        await client.queue.info(run.route)
+        await m._job.renewal.renewed.wait()  # the reservation is stored, and outlasts the session
         down.set()
         faults.tap.close()
         return "label"
 
     async def handle(m: QueueMessage) -> None:
-        m.set_result(await m.step("ship", ship))
+        m.set_result(await m.step("ship", lambda: ship(m)))
 
     async def dial(*args: Any) -> Any:
         if down.is_set():
