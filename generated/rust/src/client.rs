@@ -23,6 +23,7 @@ use crate::generated::names::operation;
 use crate::kv::client::{KvClient, KvHints};
 use crate::kv::holding::Holds;
 use crate::lease::client::LeaseClient;
+use crate::lease::scopes::Scopes;
 use crate::lease::service::{Leases, held};
 use crate::notice::client::{NoticeClient, Notices};
 use crate::notice::publisher::{Publisher, barrier};
@@ -129,6 +130,7 @@ impl ConnectOptions {
 fn services(options: &ConnectOptions) -> Vec<Box<dyn Service>> {
     let mut services: Vec<Box<dyn Service>> = vec![
         Box::new(Leases::new()),
+        Box::new(Scopes::new(|engine| Box::pin(engine.state::<Outboxes>().empty()))),
         Box::new(Publisher::default()),
         Box::new(Notices),
         Box::new(Workers::default()),
@@ -301,10 +303,10 @@ impl Client {
         }
     }
 
-    /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
-    /// begins, which fails with `conn.closed`; what is running is waited for, transactions and transfers too, but no
-    /// acquire in line and no receive that waits. When the call is given up, the client closes without waiting any
-    /// longer.
+    /// Closes the client in order: its workers and consumers are drained, the work of [`run`](LeaseClient::run) is
+    /// cancelled and awaited, and its outboxes are emptied; then nothing new begins, which fails with `conn.closed`;
+    /// what is running is waited for, transactions and transfers too, but no acquire in line and no receive that waits.
+    /// When the call is given up, the client closes without waiting any longer.
     pub async fn drain(&self) {
         shutdown::drain(self.open.engine()).await;
     }
@@ -312,7 +314,7 @@ impl Client {
     /// Releases the client's leases and held keys, ends its subscriptions, workers, consumers and session, and
     /// waits for that, all within the close timeout. A connected client also flushes its outboxes; messages that remain
     /// are logged. It can be called again, and continues when the call is dropped; calls that are running fail with
-    /// `conn.closed`.
+    /// `conn.closed`. The lease of a [`run`](LeaseClient::run) is released only after its cancelled work is gone.
     pub async fn close(&self) {
         shutdown::request_close(self.open.engine()).await;
     }

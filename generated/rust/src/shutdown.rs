@@ -11,6 +11,7 @@ use crate::core::session::Session;
 use crate::generated::names::ConnState;
 use crate::kv::holding::Holds;
 use crate::lease::release::release_all;
+use crate::lease::scopes::{Scopes, Shutdown};
 use crate::lease::service::Leases;
 use crate::queue::outbox::Outboxes;
 use crate::queue::service::{Consumers, settled};
@@ -45,7 +46,8 @@ async fn leave(session: Arc<Session>) {
 /// Finishes what is running in a client, and closes it. If this is dropped, the client closes at once.
 pub(crate) async fn drain(engine: &Engine) {
     let _close = Finally(|| _ = engine.closing.set(()));
-    let consumers = engine.state::<Consumers>();
+    let (consumers, scopes) = (engine.state::<Consumers>(), engine.state::<Scopes>());
+    let _caller = scopes.await_shutdown();
     consumers.draining.set(()); // consumers and workers first, because handlers may need the client
     let workers = engine.state::<Workers>().running();
     for worker in &workers {
@@ -58,6 +60,8 @@ pub(crate) async fn drain(engine: &Engine) {
         worker.done.wait().await;
     }
     consumers.running.closed().await;
+    scopes.cancel(Shutdown::Drain); // after the handlers, which may hold leases; before the outboxes it may fill
+    scopes.wait(engine, Shutdown::Drain).await;
     engine.state::<Outboxes>().empty().await;
     refuse(engine);
     engine.set_status(ConnState::Draining, None);
@@ -73,6 +77,7 @@ pub(crate) async fn drain(engine: &Engine) {
 
 /// Has the client's task close the client, and waits for that.
 pub(crate) async fn request_close(engine: &Engine) {
+    let _caller = engine.state::<Scopes>().await_shutdown();
     refuse(engine);
     engine.closing.set(());
     engine.gone.wait().await;
@@ -82,6 +87,7 @@ pub(crate) async fn request_close(engine: &Engine) {
 async fn close(engine: &Engine) {
     let (clock, timeout) = (engine.clock(), engine.options.close_timeout);
     let closed = refuse(engine);
+    engine.state::<Scopes>().cancel(Shutdown::Close);
     let latest = engine.latest();
     if let Some(session) = &latest {
         let confirmed = clock.at_most(timeout / 2, session.shut_window());

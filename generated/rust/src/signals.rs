@@ -9,7 +9,7 @@ use std::time::Duration;
 #[cfg(unix)]
 use tokio::signal::unix::{Signal, SignalKind, signal};
 #[cfg(windows)]
-use tokio::signal::windows::{CtrlC, CtrlShutdown, ctrl_c, ctrl_shutdown};
+use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlShutdown, ctrl_break, ctrl_c, ctrl_shutdown};
 
 use crate::base::error::{Error, invalid};
 use crate::base::logging;
@@ -24,7 +24,7 @@ const SLOW_DRAIN: Duration = Duration::from_secs(5);
 #[cfg(unix)]
 struct Signals(Signal, Signal);
 #[cfg(windows)]
-struct Signals(CtrlShutdown, CtrlC);
+struct Signals(CtrlShutdown, CtrlC, CtrlBreak);
 
 impl Signals {
     #[cfg(unix)]
@@ -34,23 +34,28 @@ impl Signals {
 
     #[cfg(windows)]
     fn catch() -> io::Result<Self> {
-        Ok(Self(ctrl_shutdown()?, ctrl_c()?))
+        Ok(Self(ctrl_shutdown()?, ctrl_c()?, ctrl_break()?))
     }
 
     async fn next(&mut self) {
+        #[cfg(unix)]
+        let ctrl_break = std::future::pending::<Option<()>>();
+        #[cfg(windows)]
+        let ctrl_break = self.2.recv(); // `fitz` stops its children with it
         tokio::select! {
             _ = self.0.recv() => {}
             _ = self.1.recv() => {}
+            _ = ctrl_break => {}
         }
     }
 }
 
 impl Client {
-    /// Waits for SIGTERM or Ctrl-C, and then [drains](Self::drain) the client. A second signal closes it at once.
-    /// Keep the handles of consumers and workers meanwhile, because dropping one closes it. It logs a warning if none
-    /// is running when it begins.
+    /// Waits for SIGTERM, Ctrl-C or, on Windows, Ctrl-Break, and then [drains](Self::drain) the client. A second signal
+    /// closes it at once. Keep the handles of consumers and workers meanwhile, because dropping one closes it. It logs
+    /// a warning if none is running when it begins.
     ///
-    /// Call it last in `main`: tokio never uninstalls a signal handler, so the two signals do not terminate the process
+    /// Call it last in `main`: tokio never uninstalls a signal handler, so these signals do not terminate the process
     /// afterwards.
     ///
     /// # Errors

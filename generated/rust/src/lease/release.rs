@@ -2,32 +2,41 @@
 
 //! Releases the leases of a client that closes.
 
+use super::scopes::{Scopes, Shutdown};
 use super::service::held;
 use crate::base::error::Error;
 use crate::core::session::Session;
 
-/// Releases what a session holds. It waits at most for half of the close timeout, and no longer than the leases
-/// would last.
+/// Releases what a session holds: a bare lease at once, and that of a scoped form when its cancelled work is gone or
+/// overdue (L-108). It takes at most half of the close timeout, and no longer than the leases would last.
 pub(crate) async fn release_all(session: &Session, closed: &Error) {
-    let (engine, leases) = (&session.engine, held(session));
-    let now = engine.clock().now();
-    let left = leases.iter().map(|lease| lease.deadline().saturating_sub(now)).max().unwrap_or_default();
+    let (engine, scopes) = (&session.engine, session.engine.state::<Scopes>());
+    let began = engine.clock().now();
+    for lease in held(session).iter().filter(|lease| !scopes.has(lease)) {
+        lease.cancel(closed.clone());
+        lease.release();
+    }
+    scopes.wait(engine, Shutdown::Close).await;
+    scopes.report_overdue(&engine.owner);
+    let leases = held(session);
     for lease in &leases {
-        lease.release(Some(closed.clone()));
+        lease.cancel(closed.clone());
+        lease.release();
     }
     let freed = async {
         for lease in &leases {
             let _ = lease.freed().await; // failures are events
         }
     };
-    let patience = left.min(engine.options.close_timeout / 2);
-    engine
-        .clock()
-        .at_most(patience, async {
-            tokio::select! {
-                () = freed => {}
-                _ = session.ended.wait() => {}
-            }
-        })
-        .await;
+    let last = leases.iter().map(|lease| lease.deadline()).max().unwrap_or_default();
+    // After a late timer, the releases still get their share of the time.
+    let now = engine.clock().now();
+    let waited = now.saturating_sub(began).min(engine.options.handler_grace());
+    let ends = now.saturating_add((engine.options.close_timeout / 2).saturating_sub(waited));
+    tokio::select! {
+        biased;
+        () = freed => {}
+        _ = session.ended.wait() => {}
+        () = engine.clock().sleep_until(last.min(ends)) => {}
+    }
 }

@@ -1,5 +1,5 @@
-//! The warnings of consumers, outboxes and held keys. They go to the `tracing` subscriber, or to standard error if
-//! there is none.
+//! The warnings of consumers, outboxes, leases and held keys. They go to the `tracing` subscriber, or to standard error
+//! if there is none.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -48,6 +48,16 @@ pub(crate) fn key_permanent(owner: &str, route: &str, key: &[u8]) {
         warn(&format!("{event} {MESSAGE:?} route={route:?} key={key:?}"));
     } else {
         let _ = catch_unwind(|| tracing::warn!(target: TARGET, event, owner, route, ?key, count = 0_u64, "{MESSAGE}"));
+    }
+}
+
+/// Warns that a shutdown no longer waits for the work of a lease, so that the next holder may run alongside it.
+pub(crate) fn lease_released_early(owner: &str, route: &str) {
+    const MESSAGE: &str = "lease is released although its work still runs: the shutdown's time is up";
+    if has_no_subscriber() {
+        warn(&format!("{MESSAGE} route={route:?}"));
+    } else {
+        let _ = catch_unwind(|| tracing::warn!(target: TARGET, owner, route, "{MESSAGE}"));
     }
 }
 

@@ -99,6 +99,7 @@ pub struct ConnectOptions {
     pub(crate) client_certificate: Option<(PathBuf, PathBuf)>,
     pub(crate) inject: Option<Inject>,
     pub(crate) extract: Option<Extract>,
+    pub(crate) omit_route_in_span_names: bool,
     pub(crate) instrumentation: Option<Arc<dyn Instrumentation>>,
     #[cfg(feature = "test-util")]
     pub(crate) broker: Option<InMemory>,
@@ -139,6 +140,7 @@ impl Default for ConnectOptions {
             client_certificate: None,
             inject: None,
             extract: None,
+            omit_route_in_span_names: false,
             instrumentation: None,
             #[cfg(feature = "test-util")]
             broker: None,
@@ -170,6 +172,9 @@ options!(ConnectOptions {
     /// separately. Others wait, and fail with `request.overload` if no running one has moved for the request timeout.
     /// The default is 16.
     transfers: usize,
+    /// Leaves the route out of every span's name, which is then `fitz.queue.send` for any queue. The route stays an
+    /// attribute. The default is false.
+    omit_route_in_span_names: bool,
 });
 
 impl ConnectOptions {
@@ -177,6 +182,12 @@ impl ConnectOptions {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// How long a close waits for cancelled handlers and the work of leases. Their releases must still reach the broker
+    /// within the first half of the close timeout.
+    pub(crate) fn handler_grace(&self) -> Duration {
+        self.close_timeout / 4
     }
 
     /// Logical owner of the leases, which everybody with read access can see. The default names host and process.

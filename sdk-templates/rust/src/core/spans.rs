@@ -184,6 +184,7 @@ impl Engine {
     }
 
     fn span(&self, name: &'static str, route: &str, job: Option<(u64, u32)>) -> Span {
+        let named_route = if self.options.omit_route_in_span_names { "" } else { route };
         // The level is a part of the call site, so it cannot be a variable.
         macro_rules! span {
             ($level:expr) => {
@@ -191,7 +192,7 @@ impl Engine {
                     target: TARGET,
                     $level,
                     "fitz",
-                    otel.name = field::display(SpanName { operation: name, route }),
+                    otel.name = field::display(SpanName { operation: name, route: named_route }),
                     otel.kind = span_rule(name).kind,
                     { attribute::SYSTEM } = TELEMETRY_SYSTEM,
                     { attribute::OPERATION } = name,

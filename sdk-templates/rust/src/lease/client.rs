@@ -1,4 +1,5 @@
 use std::any::Any;
+use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -6,9 +7,10 @@ use super::acquire::{Key, Terms, Turn, grant};
 use super::handle::Lease;
 use super::list::{LeaseChange, ListOptions, Listing, Pager};
 use super::observer::{InventoryObserver, ObserveOptions};
+use super::scopes::Scopes;
 use super::service::Leases;
 use crate::base::channel::{Queue, Updates};
-use crate::base::error::{Error, invalid, subscription_lost};
+use crate::base::error::{Error, closed, invalid, subscription_lost};
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
 use crate::core::engine::Open;
@@ -71,8 +73,18 @@ impl LeaseClient {
     ///
     /// `lease.timeout` when the wait is over, or what a request has failed with.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
+        self.acquire_unless(route.as_ref(), options, pending()).await
+    }
+
+    /// As [`acquire`](Self::acquire), but fails as on a closed client once `shutdown` is ready.
+    async fn acquire_unless(
+        &self,
+        route: &str,
+        options: AcquireOptions,
+        shutdown: impl Future<Output = ()>,
+    ) -> Result<Lease, Error> {
         let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
-        let (route, engine) = (route.as_ref(), self.0.engine());
+        let engine = self.0.engine();
         engine
             .operation(operation::LEASE_ACQUIRE, route, async {
                 let owner = owner_id.unwrap_or_else(|| engine.owner.clone());
@@ -83,9 +95,15 @@ impl LeaseClient {
                 let key = Key { route: route.to_owned(), owner };
                 let _acquiring = Arc::clone(&engine.state::<Leases>().acquiring);
                 let began = engine.clock().now();
-                let turn = Turn::take(engine, &key, wait).await?;
-                let held = grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await?;
-                Ok(Lease::new(held, self.0.clone()))
+                let granted = async {
+                    let turn = Turn::take(engine, &key, wait).await?;
+                    grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await
+                };
+                tokio::select! {
+                    biased;
+                    () = shutdown => Err(closed()),
+                    held = granted => Ok(Lease::new(held?, self.0.clone())),
+                }
             })
             .await
     }
@@ -104,30 +122,44 @@ impl LeaseClient {
     }
 
     /// Takes the lease, does the work, and releases the lease when that has ended (L-105). The work is dropped when the
-    /// lease is lost.
+    /// lease is lost, unless it has [`finish_work`](AcquireOptions::finish_work).
+    ///
+    /// A client that closes or drains reports the lease as lost, but renews it until the work has returned or was
+    /// dropped. After a quarter of the close timeout it releases the lease anyway, and logs a warning. During a drain
+    /// the work can still use the client. A close or drain that the work itself awaits does not wait for it, unless it
+    /// runs in a spawned task.
     ///
     /// # Errors
     ///
-    /// What the acquire or the work has failed with, else the loss of the lease (L-106).
+    /// What the acquire or the work has failed with, else the loss of the lease (L-106). `conn.closed` if a shutdown
+    /// has begun to cancel such work before this one starts.
     pub async fn run<T, E: From<Error>, F: Future<Output = Result<T, E>>>(
         &self,
         route: impl AsRef<str>,
         options: AcquireOptions,
         work: impl FnOnce(Lease) -> F,
     ) -> Result<T, E> {
-        let finish_work = options.finish_work;
-        let Scope(lease) = &Scope(self.acquire(route, options).await?);
+        let (route, engine, finish_work) = (route.as_ref(), self.0.engine(), options.finish_work);
+        let scopes = engine.state::<Scopes>();
+        let lease = self.acquire_unless(route, options, scopes.cancelled.wait()).await?;
+        let scope = scopes.enter(lease.held(), finish_work);
+        let scope = scope.map_err(|error| error.named(operation::LEASE_ACQUIRE, route))?;
         let lost = async { if finish_work { None } else { lease.ended().await } };
         let result = tokio::select! {
             biased;
             Some(lost) = lost => Err(lost.into()), // first, so that the work never resumes without the lease
-            result = async { work(lease.clone()).await } => result,
+            result = scope.run(async { work(lease.clone()).await }) => result,
         };
         let result = match (result, lease.lost()) {
             (Ok(_), Some(lost)) => Err(lost.into()),
             (result, _) => result,
         };
         let _ = lease.release().await; // a failure is an event
+        drop(scope);
+        if lease.held().is_cancelled() {
+            let _ = lease.held().freed().await;
+            scopes.flushed(engine).await;
+        }
         result
     }
 
@@ -178,15 +210,6 @@ impl LeaseClient {
     /// `config.invalid` for a bad selector or option.
     pub fn observe(&self, selector: impl AsRef<str>, options: ObserveOptions) -> Result<InventoryObserver, Error> {
         InventoryObserver::start(&self.0, selector.as_ref(), options)
-    }
-}
-
-/// Ends a lease with the scope that it was taken for, also when the program has kept a clone.
-struct Scope(Lease);
-
-impl Drop for Scope {
-    fn drop(&mut self) {
-        self.0.end();
     }
 }
 

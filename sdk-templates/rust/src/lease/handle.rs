@@ -6,7 +6,9 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
 use super::acquire::{Key, Terms, Turn, lost_by, release, renew};
+use super::scopes::Scopes;
 use super::service::{drop_lease, hold};
+use crate::base::clock::Once;
 use crate::base::error::{Error, failure, lease_lost};
 use crate::base::telemetry::event;
 use crate::core::engine::Open;
@@ -23,6 +25,8 @@ pub(crate) struct Held {
     auto_renew: bool,
     token: AtomicU64,
     tenure: Tenure,
+    /// Happens when a shutdown signals this loss to the program. The tenure continues until it is released.
+    cancelled: Once<Error>,
 }
 
 /// A RENEW that the program asks for.
@@ -42,6 +46,7 @@ impl Held {
             auto_renew: terms.auto_renew,
             token: token.into(),
             tenure: Tenure::new(&session.engine, Some(Arc::clone(session)), sent, terms.ttl, expired),
+            cancelled: Once::new(),
         });
         if !hold(session, &held) {
             let reason = session.ended.get();
@@ -65,6 +70,7 @@ impl Held {
             () = self.renew_on(&mut extensions) => self.tenure.end.wait().await,
         };
         drop(extensions); // who waits for one sees that the lease has ended
+        self.session.engine.state::<Scopes>().lease_ended();
         if end.lost.is_some() {
             // Here it delays no other loss (L-96).
             event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _));
@@ -130,10 +136,28 @@ impl Held {
         self.tenure.lose(lease_lost(&self.key.route, reason, cause));
     }
 
-    /// Releases the lease, because the client is closed when there is a reason.
-    pub fn release(&self, closed: Option<Error>) {
-        let lost = closed.map(|reason| lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(reason)));
-        self.tenure.release(lost);
+    /// Tells the program that the lease is lost because the client shuts down, and keeps renewing it.
+    pub(super) fn cancel(&self, closed: Error) {
+        self.cancelled.set(lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(closed)));
+    }
+
+    /// Releases the lease. One that was cancelled stays lost.
+    pub(super) fn release(&self) {
+        self.tenure.release(self.cancelled.get());
+    }
+
+    /// Returns how the lease was lost or cancelled.
+    fn lost(&self) -> Option<Error> {
+        self.tenure.look();
+        self.tenure.end.get().map_or_else(|| self.cancelled.get(), |end| end.lost)
+    }
+
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.cancelled.happened()
+    }
+
+    pub(super) fn route(&self) -> &str {
+        &self.key.route
     }
 
     /// Waits until the broker has answered the release, or will not.
@@ -167,7 +191,7 @@ struct Owner {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        self.held.release(None);
+        self.held.release();
     }
 }
 
@@ -176,9 +200,8 @@ impl Lease {
         Self(Arc::new(Owner { held, extend, _client: client }))
     }
 
-    /// Begins to release the lease.
-    pub(crate) fn end(&self) {
-        self.0.held.release(None);
+    pub(super) fn held(&self) -> &Arc<Held> {
+        &self.0.held
     }
 
     /// What is held.
@@ -209,19 +232,22 @@ impl Lease {
     /// Whether the lease is held, was released or is lost.
     #[must_use]
     pub fn state(&self) -> LeaseState {
-        self.0.held.tenure.state()
+        match self.0.held.tenure.state() {
+            LeaseState::Held if self.0.held.is_cancelled() => LeaseState::Lost,
+            state => state,
+        }
     }
 
     /// Time until the lease is lost unless it is renewed.
     #[must_use]
     pub fn remaining(&self) -> Duration {
-        self.0.held.tenure.remaining()
+        if self.0.held.is_cancelled() { Duration::ZERO } else { self.0.held.tenure.remaining() }
     }
 
     /// How the lease was lost, None when it was not.
     #[must_use]
     pub fn lost(&self) -> Option<Error> {
-        self.0.held.tenure.lost()
+        self.0.held.lost()
     }
 
     /// Waits until the lease has ended, and returns how it was lost, None when it was released. A loss comes before the
@@ -230,7 +256,13 @@ impl Lease {
     /// not have the handle.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         let held = Arc::clone(&self.0.held);
-        async move { held.tenure.ended().await.lost }
+        async move {
+            tokio::select! {
+                biased;
+                end = held.tenure.ended() => end.lost,
+                _ = held.cancelled.wait() => held.lost(),
+            }
+        }
     }
 
     /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end
@@ -247,7 +279,7 @@ impl Lease {
             .operation(operation::LEASE_EXTEND, self.route(), async {
                 check_ttl(ttl)?;
                 let (done, result) = oneshot::channel();
-                self.0.held.tenure.look();
+                self.lost().map_or(Ok(()), Err)?;
                 let asked = self.0.extend.0.send(Extension { ttl, done }).await.is_ok();
                 let result = if asked { result.await.ok() } else { None };
                 match (self.lost(), result) {
@@ -266,11 +298,10 @@ impl Lease {
     ///
     /// What the request has failed with. The broker frees the lease at the latest when its ttl is over.
     pub async fn release(&self) -> Result<(), Error> {
-        self.0.held.tenure.look();
-        if self.0.held.is_over() {
+        if self.state() != LeaseState::Held {
             return Ok(());
         }
-        self.0.held.release(None);
+        self.0.held.release();
         self.0.held.session.engine.operation(operation::LEASE_RELEASE, self.route(), self.0.held.freed()).await
     }
 }

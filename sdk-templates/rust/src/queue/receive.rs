@@ -208,9 +208,7 @@ impl Receive {
     /// Does everything that is due, and returns when more will be.
     fn step(&mut self) -> Option<Duration> {
         let now = self.engine.clock().now();
-        // A closing client waits for half of its close timeout, in which the release must still reach the broker.
-        let abandon_at =
-            self.client_closed_at.map(|closed| closed.saturating_add(self.engine.options.close_timeout / 4));
+        let abandon_at = self.client_closed_at.map(|closed| closed.saturating_add(self.engine.options.handler_grace()));
         let abandoned = abandon_at.is_some_and(|at| at <= now);
         if abandoned {
             self.running.jobs().for_each(|job| job.interrupt(CLOSED));

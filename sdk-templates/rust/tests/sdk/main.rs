@@ -26,6 +26,7 @@ mod process;
 mod producers;
 mod programs;
 mod routes;
+mod shutdown;
 #[cfg(target_os = "linux")]
 mod signals;
 mod support;

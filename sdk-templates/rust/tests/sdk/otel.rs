@@ -177,6 +177,25 @@ async fn one_trace_runs_through_a_retry_a_call_and_a_stream() {
 
 ///
 #[tokio::test]
+async fn the_route_can_be_left_out_of_span_names() {
+    traced(ConnectOptions::new().omit_route_in_span_names(true), async |client| {
+        let consumer = client.queue().consume(JOBS, async |_| Ok(()), ConsumeOptions::default()).await.unwrap();
+        forget();
+        let kept = SendOptions::default().keep_finished(Duration::from_secs(3600));
+        finished(client, client.queue().send(JOBS, "", kept).await.unwrap()).await;
+        consumer.drain().await.unwrap();
+        let spans = SPANS.lock().unwrap().clone();
+        assert!(spans.iter().all(|span| !span.name.contains(' ')));
+        for name in ["fitz.queue.send", "fitz.queue.process"] {
+            let span = spans.iter().find(|span| span.name == name).expect(name);
+            assert_eq!(value(&span.attributes, "messaging.destination.name"), JOBS);
+        }
+    })
+    .await;
+}
+
+///
+#[tokio::test]
 async fn polls_and_renewals_make_no_spans() {
     traced(ConnectOptions::new(), async |client| {
         let ttl = Duration::from_secs(6); // its first renewal comes after a handler's

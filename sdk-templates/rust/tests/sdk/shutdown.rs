@@ -1,0 +1,264 @@
+//! A shutdown releases the lease of a scoped form only after its work is gone (L-108). Tests that need time to pass use
+//! the broker in memory.
+
+use std::cell::Cell;
+use std::future::pending;
+use std::pin::pin;
+use std::time::Duration;
+
+use fitzwire::testing::{ManualClock, TestBroker};
+use fitzwire::{
+    AcquireOptions, Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, Lease, LeaseLostReason, LeaseState,
+    Level, OutboxOptions, QueueEntry, SendOptions, handler,
+};
+use futures_util::FutureExt;
+use tokio::sync::{Notify, mpsc, oneshot};
+
+use crate::support::chance::{one_schedule, options};
+use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_child, peek};
+
+const LEADER: &str = "lease://a/b/leader";
+const OTHER: &str = "lease://a/b/other";
+const SECOND: Duration = Duration::from_secs(1);
+/// A quarter of the close timeout of the clients in virtual time.
+const GRACE: Duration = Duration::from_secs(100);
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Stop {
+    Close,
+    Drain,
+}
+
+impl Stop {
+    const BOTH: [Self; 2] = [Self::Close, Self::Drain];
+
+    async fn of(self, client: &Client) {
+        match self {
+            Self::Close => client.close().await,
+            Self::Drain => client.drain().await,
+        }
+    }
+}
+
+fn finishing(ttl: Duration) -> AcquireOptions {
+    AcquireOptions::ttl(ttl).finish_work(true)
+}
+
+async fn is_held(rival: &Client, route: &str) -> bool {
+    rival.lease().query(route).await.unwrap().held
+}
+
+/// Runs a test with two clients of a real broker. No shutdown of the first one runs out of time.
+async fn with_rival(test: impl AsyncFnOnce(&Client, &Client)) {
+    let broker = broker(&[]);
+    let client = ConnectOptions::new().request_timeout(HOUR).close_timeout(HOUR).connect(broker.url()).await.unwrap();
+    let rival = ConnectOptions::new().request_timeout(HOUR).connect(broker.url()).await.unwrap();
+    tokio::time::timeout(HOUR / 60, Box::pin(test(&client, &rival))).await.expect("the test hangs");
+}
+
+/// Runs a test in virtual time for a close and for a drain, with a client and its rival.
+fn in_virtual_time(test: impl AsyncFn(Stop, &ManualClock, &TestBroker, &Client, &Client)) {
+    for stop in Stop::BOTH {
+        one_schedule(async |clock, chance| {
+            let broker = TestBroker::new(&clock, || Duration::ZERO);
+            let client = options(&broker, false, &clock, &chance).close_timeout(4 * GRACE).connect("").await.unwrap();
+            let rival = options(&broker, true, &clock, &chance).connect("").await.unwrap();
+            test(stop, &clock, &broker, &client, &rival).await;
+        });
+    }
+}
+
+#[tokio::test]
+async fn cancelled_work_keeps_its_lease_and_can_write_during_a_drain() {
+    for stop in Stop::BOTH {
+        with_rival(async |client, rival| {
+            let (leads, _bare) = (Notify::new(), client.lease().acquire(OTHER, finishing(HOUR)).await.unwrap());
+            let work = async |lease: Lease| {
+                leads.notify_one();
+                assert_eq!(lease.ended().await.unwrap().lease_lost(), Some(LeaseLostReason::ClientClosed));
+                assert_eq!((lease.state(), lease.remaining()), (LeaseState::Lost, Duration::ZERO));
+                lease.release().await.unwrap(); // it does nothing on a lost handle
+                let late = client.lease().run("lease://a/b/late", finishing(HOUR), async |_| Ok::<_, Error>(())).await;
+                assert_eq!(late.unwrap_err().code(), Code::ConnClosed);
+                let written = client.commit(&Commit::new().fence(&lease).send(JOBS, QueueEntry::new("last"))).await;
+                if stop == Stop::Drain {
+                    written.unwrap();
+                } else {
+                    assert_eq!(written.unwrap_err().code(), Code::ConnClosed);
+                    eventually(async || (!is_held(rival, OTHER).await).then_some(())).await;
+                }
+                assert!(is_held(rival, LEADER).await, "{stop:?}");
+                Ok::<_, Error>(())
+            };
+            let stopping = async {
+                leads.notified().await;
+                stop.of(client).await;
+            };
+            let (led, ()) = tokio::join!(client.lease().run(LEADER, finishing(HOUR), work), stopping);
+            assert_eq!(led.unwrap_err().lease_lost(), Some(LeaseLostReason::ClientClosed));
+            assert!(!is_held(rival, LEADER).await);
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_drain_does_not_cancel_a_handler_that_holds_a_lease() {
+    with_rival(async |client, rival| {
+        let (own, (report, mut began)) = (client.clone(), mpsc::unbounded_channel());
+        let locked = handler(async move |_| {
+            let (finish, finished) = oneshot::channel();
+            let work = async |_| {
+                report.send(finish).unwrap();
+                anyhow::Ok(finished.await?)
+            };
+            own.lease().run(LEADER, AcquireOptions::ttl(HOUR), work).await
+        });
+        let _busy = client.queue().consume(JOBS, locked, ConsumeOptions::default()).await.unwrap();
+        let idle = client.queue().consume("queue://a/b/d", async |_| Ok(()), ConsumeOptions::default()).await.unwrap();
+        client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
+        let finish = began.recv().await.unwrap();
+        let end = async {
+            let _ = idle.wait().await; // the drain has begun
+            assert!(is_held(client, LEADER).await);
+            finish.send(()).expect("the work was not dropped");
+        };
+        tokio::join!(client.drain(), end);
+        assert!(peek(rival, JOBS).await.is_empty());
+    })
+    .await;
+}
+
+/// A program may exit as soon as `run` returns.
+#[tokio::test]
+async fn a_leader_that_fills_an_outbox_is_drained_and_returns_once_that_is_empty() {
+    with_rival(async |client, rival| {
+        let (outbox, leads) =
+            (client.queue().outbox(JOBS, OutboxOptions::default().level(Level::Accepted)).unwrap(), Notify::new());
+        let (count, last) = (Cell::new(0), Cell::new(0));
+        let work = async |lease: Lease| {
+            leads.notify_one();
+            while lease.state() == LeaseState::Held {
+                last.set(outbox.put("").await?);
+                count.set(count.get() + 1);
+                tokio::task::yield_now().await;
+            }
+            Ok::<_, Error>(())
+        };
+        let lead = async {
+            client.lease().run(LEADER, finishing(HOUR), work).await.unwrap_err();
+            outbox.wait(last.get(), Level::Accepted).now_or_never().expect("the outbox is empty").unwrap();
+        };
+        tokio::join!(lead, async {
+            leads.notified().await;
+            client.drain().await;
+        });
+        assert_eq!(peek(rival, JOBS).await.len(), count.get());
+    })
+    .await;
+}
+
+#[test]
+fn a_lease_is_renewed_until_its_cancelled_work_has_returned() {
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let work = async |lease: Lease| {
+            lease.ended().await;
+            clock.sleep(GRACE / 2).await;
+            assert!(is_held(rival, LEADER).await, "{stop:?}");
+            Ok::<_, Error>(())
+        };
+        let stopping = async {
+            clock.sleep(SECOND).await;
+            stop.of(client).await;
+            assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
+        };
+        tokio::join!(client.lease().run(LEADER, finishing(5 * SECOND), work), stopping).0.unwrap_err();
+    });
+}
+
+#[test]
+fn a_lease_is_held_until_its_work_was_dropped() {
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let mut run = pin!(client.lease().run(LEADER, AcquireOptions::ttl(HOUR), |_| pending::<Result<(), Error>>()));
+        tokio::select! {
+            _ = &mut run => unreachable!("the work never ends"),
+            () = clock.sleep(SECOND) => {}
+        }
+        let resume = async {
+            clock.sleep(SECOND).await;
+            assert!(is_held(rival, LEADER).await, "{stop:?}");
+            assert_eq!(run.await.unwrap_err().lease_lost(), Some(LeaseLostReason::ClientClosed));
+        };
+        tokio::join!(stop.of(client), resume);
+        assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
+    });
+}
+
+#[test]
+fn a_real_loss_during_the_wait_is_reported_and_ends_it() {
+    in_virtual_time(async |stop, clock, broker, client, _| {
+        let stopped = Notify::new();
+        let work = async |lease: Lease| {
+            lease.ended().await;
+            broker.cut();
+            stopped.notified().await;
+            Ok::<_, Error>(())
+        };
+        let stopping = async {
+            clock.sleep(SECOND).await;
+            stop.of(client).await;
+            stopped.notify_one();
+        };
+        let (led, ()) = tokio::join!(client.lease().run(LEADER, finishing(HOUR), work), stopping);
+        assert_eq!(led.unwrap_err().lease_lost(), Some(LeaseLostReason::Disconnected));
+        assert!(clock.now() < GRACE, "{stop:?}");
+    });
+}
+
+#[test]
+fn work_that_ignores_its_cancellation_is_waited_for_once_and_logged() {
+    if std::env::var(BROKER_URL).is_err() {
+        let warning = "lease is released although its work still runs: the shutdown's time is up";
+        assert_eq!(pass_in_child(&broker(&[])), format!("{warning} route={LEADER:?}\n").repeat(2));
+        return;
+    }
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let stopping = async {
+            clock.sleep(SECOND).await;
+            let began = clock.now();
+            stop.of(client).await;
+            assert_eq!(clock.now().saturating_sub(began).as_secs(), GRACE.as_secs(), "{stop:?}");
+            assert!(!is_held(rival, LEADER).await);
+        };
+        tokio::select! {
+            _ = client.lease().run(LEADER, finishing(HOUR), |_| pending::<Result<(), Error>>()) => unreachable!(),
+            () = stopping => {}
+        }
+    });
+}
+
+#[test]
+fn a_shutdown_inside_nested_work_waits_only_for_the_other_holders() {
+    for finishes in [true, false] {
+        in_virtual_time(async |stop, clock, _, client, rival| {
+            let (leases, terms) = (client.lease(), || AcquireOptions::ttl(HOUR).finish_work(finishes));
+            let other = async |lease: Lease| {
+                lease.ended().await;
+                clock.sleep(GRACE / 2).await;
+                assert!(is_held(rival, OTHER).await, "{stop:?}");
+                assert_eq!(client.lease().query(OTHER).await.is_ok(), stop == Stop::Drain);
+                Ok::<_, Error>(())
+            };
+            let inner = async |_| {
+                clock.sleep(SECOND).await;
+                stop.of(client).await;
+                Ok::<_, Error>(())
+            };
+            let outer = leases.run(LEADER, terms(), |_| leases.run("lease://a/b/inner", terms(), inner));
+            let (led, _) = tokio::join!(outer, leases.run(OTHER, finishing(HOUR), other));
+            assert_eq!(led.unwrap_err().lease_lost(), Some(LeaseLostReason::ClientClosed));
+            client.close().await;
+            assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
+        });
+    }
+}
