@@ -11,6 +11,7 @@ use crate::kv::holding::Holds;
 use crate::lease::release::release_all;
 use crate::lease::scopes::{Scopes, Shutdown};
 use crate::lease::service::Leases;
+use crate::queue::closing::announce_close;
 use crate::queue::outbox::Outboxes;
 use crate::queue::service::{Consumers, settled};
 use crate::rpc::calls::finish_serving;
@@ -84,6 +85,7 @@ pub(crate) async fn request_close(engine: &Engine) {
 /// Releases what a client holds and ends its session, within the close timeout.
 async fn close(engine: &Engine) {
     let (clock, timeout) = (engine.clock(), engine.options.close_timeout);
+    let ends = clock.now().saturating_add(timeout);
     let closed = refuse(engine);
     engine.state::<Scopes>().cancel(Shutdown::Close);
     let latest = engine.latest();
@@ -93,12 +95,14 @@ async fn close(engine: &Engine) {
         let flushed = clock.at_most(timeout / 2, outboxes_flushed(engine));
         let released = clock.at_most(timeout / 2, keys_released(session));
         tokio::join!(release_all(session, &closed), released, confirmed, settled, flushed);
+        clock.at_most(timeout / 4, announce_close(session)).await;
     }
     engine.ended.set(closed.clone());
     if let Some(session) = &latest {
         session.leave(&closed).await;
     }
-    clock.at_most(timeout / 4, engine.tasks.closed()).await; // a handler may block
+    let left = ends.saturating_sub(clock.now());
+    clock.at_most(left.min(timeout / 4), engine.tasks.closed()).await; // a handler may block
 }
 
 /// Lets nothing new begin, and returns the reason.

@@ -3,7 +3,7 @@
 //! The warnings of consumers, outboxes, leases and held keys. They go to the `tracing` subscriber, or to standard error
 //! if there is none (Q-39).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -74,6 +74,12 @@ pub(crate) const STALLED: Kind = Kind(name::QUEUE_STALLED, Some("queue consumer 
 pub(crate) const STUCK: Kind = Kind(name::QUEUE_STUCK, Some("queue consumer is stuck: every handler is overdue"));
 pub(crate) const CONSUMER_FAILED: Kind = Kind(name::QUEUE_CONSUMER_FAILED, Some("queue consumer stopped"));
 pub(crate) const REQUEST_FAILED: Kind = Kind(name::QUEUE_REQUEST_FAILED, Some("queue request failed"));
+pub(crate) const STEP_REPEATED: Kind =
+    Kind(name::QUEUE_STEP_REPEATED, Some("step name is used twice; the second use returns the first result"));
+pub(crate) const STEP_AFTER_FAILURE: Kind = Kind(
+    name::QUEUE_STEP_AFTER_FAILURE,
+    Some("step begins after another failed; a retry runs the failed step again, so return its failure as a value"),
+);
 pub(crate) const REFRESH_FAILED: Kind =
     Kind(name::TOKEN_REFRESH_FAILED, Some("the token was not refreshed, so the broker will end the session"));
 pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));
@@ -140,16 +146,26 @@ pub(crate) struct Log {
     owner: String,
     /// For each event: when it may be a warning again, and how often it was suppressed since the last one.
     recent: Mutex<BTreeMap<&'static str, (Duration, u64)>>,
+    /// The events that are logged only once, and have been.
+    logged: Mutex<BTreeSet<&'static str>>,
 }
 
 impl Log {
     pub fn new(clock: &Clock, owner: &str) -> Self {
-        Self { clock: clock.clone(), owner: owner.to_owned(), recent: Mutex::default() }
+        Self { clock: clock.clone(), owner: owner.to_owned(), recent: Mutex::default(), logged: Mutex::default() }
     }
 
     /// Logs a warning without a rate limit.
     pub fn always(&self, warning: Warning<'_>) {
         self.write(&warning, Some(0));
+    }
+
+    /// Logs only the first warning of a kind.
+    pub fn once(&self, warning: Warning<'_>) {
+        let is_first = lock(&self.logged).insert(warning.kind.0);
+        if is_first {
+            self.always(warning);
+        }
     }
 
     /// Logs at most one warning of a kind per `queue_log_interval`. The others are debug events, and the next warning

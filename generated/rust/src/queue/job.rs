@@ -14,9 +14,11 @@ use tracing::Instrument;
 
 use super::consumer::{Consumer, Event, Handler};
 use super::delivery::Delivery;
+use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
 use super::reporter::Failed;
+use super::step_history::StepHistory;
 use super::suspension::WaitState;
 use super::watchdog::Stall;
 use crate::base::clock::{Finally, caught_panic};
@@ -27,7 +29,7 @@ use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
 use crate::core::spans::{OTHER_ERROR, error_type};
-use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
+use crate::generated::defaults::{QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, RENEW_FRACTION};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::QueueProgressRequest;
@@ -41,6 +43,7 @@ const TIMER_SLACK: Duration = Duration::from_millis(500);
 pub(super) const CLOSED: &str = "the consumer or its client was closed";
 const LOST: &str = "the reservation may have ended";
 const WAIT_ENDED: &str = "a wait may have suspended the job";
+const STEP_INTERRUPTED: &str = "a step was interrupted";
 const RECALLED: &str = "the job was cancelled";
 
 /// How far a job is with its outcome.
@@ -95,6 +98,8 @@ pub(crate) struct Job {
     /// When the job needs a renewal task, for its first KEEP or its timeout.
     pub(super) renewal_due: Duration,
     attempt: u32,
+    pub(super) interruptions: Interruptions,
+    pub(super) history: StepHistory,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -115,6 +120,8 @@ impl Job {
             keeps_first,
             renewal_due: first_keep.min(times_out),
             attempt: delivery.reservation.attempt,
+            interruptions: Interruptions::default(),
+            history: StepHistory::default(),
             state: Mutex::new(State {
                 stage: Stage::Open,
                 deadline,
@@ -171,6 +178,10 @@ impl Job {
             return;
         }
         self.detect_stall();
+        if let Some(code) = traced.span.in_scope(|| self.conclude_interrupted()) {
+            self.engine().end_span(&traced, Some(code.as_str()));
+            return;
+        }
         let failure = match &handled {
             Some(Ok(result)) => result.as_ref().err().map(|error| error_type(error)),
             Some(Err(_)) => Some(OTHER_ERROR),
@@ -205,6 +216,35 @@ impl Job {
             (None, Some(failed)) => self.fail(&failed, Verdict::retry, Stage::Settled),
             (None, None) => self.interrupt(LOST),
         }
+    }
+
+    /// Gives the message the outcome that an interrupted step or a dropped wait has fixed, whatever the handler has
+    /// returned, and returns the code of that failure.
+    fn conclude_interrupted(&self) -> Option<Code> {
+        if let Some(cause) = self.interruptions.fixed_by() {
+            let snoozed = self.conclude(Verdict::snooze(QUEUE_STEP_PAUSE), &[Stage::Open], Stage::Abandoned, None);
+            if snoozed {
+                let Reservation { route, id, .. } = &*self.reservation;
+                self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(&cause));
+            }
+            return snoozed.then_some(cause.code());
+        }
+        let step = self.interruptions.dropped_wait()?;
+        let reason = format!("the handler cancelled its wait for step {step:?}; use the wait's timeout instead");
+        let (answer, answered) = oneshot::channel();
+        if !self.conclude(Verdict::retry(&reason), &[Stage::Open], Stage::Abandoned, Some(answer)) {
+            return None;
+        }
+        // Only the answer tells whether the wait has suspended the job, and the slot need not wait for that.
+        let (consumer, held) = (Arc::clone(&self.consumer), Arc::clone(&self.reservation));
+        let running = self.engine().tasks.subscribe();
+        let report = async move {
+            if !matches!(answered.await, Ok(Err(error)) if error.code() == Code::HandleStale) {
+                consumer.log.always(HANDLER_FAILED.of(&held.route).job(held.id, held.attempt).error(reason));
+            }
+        };
+        self.engine().spawn(report, move || _ = &running);
+        Some(Code::RequestCancelled)
     }
 
     /// Waits until the first KEEP has succeeded. False: the job is cancelled instead.
@@ -267,6 +307,7 @@ impl Job {
 
     /// Sends an outcome that the handler has chosen, and returns when it is durable.
     pub async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
+        self.interruptions.check_unfixed()?;
         self.detect_stall();
         let (answer, answered) = oneshot::channel();
         let committing = lock(&self.state).committing;
@@ -278,6 +319,7 @@ impl Job {
 
     /// Completes the message, also after its handler was cancelled, and returns when that is durable.
     pub async fn complete(&self) -> Result<(), Error> {
+        self.interruptions.check_unfixed()?;
         match self.settle(Verdict::COMPLETE).await {
             Err(_) if self.stage() == Stage::Abandoned && self.begin_commit() => {}
             result => return result,
@@ -366,9 +408,13 @@ impl Job {
         self.stage() == Stage::Open
     }
 
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.cancellation().is_some()
+    }
+
     /// Retries the message of a handler that blocks beyond its timeout, and tells the consumer.
     pub(super) fn mark_overdue(&self) {
-        if self.stage() == Stage::Open {
+        if self.stage() == Stage::Open && self.conclude_interrupted().is_none() {
             self.fail(&self.timed_out(), Verdict::retry, Stage::Abandoned);
         }
         let _ = self.consumer.events.send(Event::Overdue(self.number));
@@ -411,6 +457,8 @@ impl Job {
             Some(Cancellation::Interrupted(CLOSED))
         } else if reserved && recalled {
             Some(Cancellation::Interrupted(RECALLED))
+        } else if reserved && self.interruptions.cancels_handler() && self.reservation.waits.steps.is_empty() {
+            Some(Cancellation::Interrupted(STEP_INTERRUPTED))
         } else {
             let lost = reserved && (now >= deadline || !kept && self.reservation.session.is_over());
             let ended = self.reservation.waits.have_ended_delivery().then_some(WAIT_ENDED);

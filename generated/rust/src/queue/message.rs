@@ -85,6 +85,14 @@ impl Holder {
         }
     }
 
+    /// Returns the running handler, unless the message came from `receive`.
+    pub(super) fn job(&self) -> Option<&Job> {
+        match self {
+            Self::Caller(_) => None,
+            Self::Consumer(job) => Some(job),
+        }
+    }
+
     /// Keeps other outcomes out while a commit is in flight. False: the delivery already has one.
     fn begin_commit(&self) -> bool {
         match self {
@@ -265,6 +273,7 @@ impl QueueMessage {
         let reservation = self.holder.reservation();
         let engine = &reservation.session.engine;
         let run = async {
+            self.holder.job().map_or(Ok(()), |job| job.interruptions.check_unfixed())?;
             if !self.holder.begin_commit() {
                 return Err(already_settled());
             }

@@ -3,8 +3,10 @@
 //! Queues, their consumers and outboxes.
 
 pub(crate) mod client;
+pub(crate) mod closing;
 pub(crate) mod consumer;
 mod delivery;
+mod interruptions;
 mod job;
 pub(crate) mod message;
 pub(crate) mod outbox;
@@ -18,6 +20,8 @@ mod running_steps;
 pub(crate) mod send;
 pub(crate) mod service;
 pub(crate) mod stale;
+mod step_call;
+mod step_history;
 pub(crate) mod steps;
 mod suspension;
 mod watchdog;

@@ -3,8 +3,9 @@
 //! The checkpoints and children of a job.
 
 use super::message::QueueMessage;
-use super::send::resending;
+use super::step_call::StepCall;
 use crate::base::channel::Updates;
+use crate::base::clock::Finally;
 use crate::base::error::{Error, invalid};
 use crate::core::method::checked;
 use crate::generated::bounds::{QUEUE_RESULT_BYTES_MAX, QUEUE_STEP_NAME_BYTES_MAX};
@@ -41,9 +42,22 @@ impl QueueMessage {
     /// Names a step of this job for the option `parent` of a send, whose jobs then become that step. If the step
     /// exists, the send stores nothing, so a handler that runs again sends no child twice. Each send therefore needs a
     /// name of its own.
+    ///
+    /// After another [step](Self::step) was interrupted, this cancels the handler as soon as no step is running, and a
+    /// send with the result fails.
     #[must_use]
     pub fn as_parent(&self, name: impl AsRef<str>) -> QueueParent {
-        QueueParent::new(&self.route, self.id, name.as_ref())
+        let mut parent = QueueParent::new(&self.route, self.id, name.as_ref());
+        if let Some(job) = self.holder.job()
+            && job.interruptions.admit(&parent.step).is_err()
+        {
+            job.interruptions.cancel_handler();
+            job.wake();
+            // A handler is dropped only when it yields, which is after a send has written its request. No request can
+            // encode a name of this length.
+            parent.step.extend((0..=QUEUE_STEP_NAME_BYTES_MAX).map(|_| ' '));
+        }
+        parent
     }
 
     /// Lists the jobs of a step with their states and results, in the order of sending. Call [`wait`](Self::wait)
@@ -57,6 +71,11 @@ impl QueueMessage {
     /// Runs a function unless the job already has a value for this step, stores what it returns, and returns the stored
     /// value. The checkpoint outlasts retries and suspensions. The function runs at least once: it runs again if the
     /// handler ends before its value is stored.
+    ///
+    /// A handler resends the value through any outage, until it is cancelled. If a request of this call or of a
+    /// [`wait`](Self::wait) still fails with a transient error, the step is *interrupted*: until a call with its name
+    /// succeeds, any other step or wait fails with `handle.stale`. The job then runs again after 5 seconds without
+    /// using an attempt, whatever the handler returns.
     ///
     /// # Errors
     ///
@@ -72,23 +91,32 @@ impl QueueMessage {
         name: impl AsRef<str>,
         run: impl FnOnce() -> F,
     ) -> Result<Vec<u8>, E> {
-        let name = name.as_ref();
+        let call = &StepCall::new(self, name.as_ref());
         let step = async move {
-            if let Some(stored) = self.read_step(name).await? {
-                return Ok(stored);
-            }
-            let value = run().await?.into_step_value();
-            Ok(self.store_step(name, value).await?)
+            let stored = if let Some(stored) = self.read_step(call).await? {
+                stored
+            } else {
+                let value = call.function(async { run().await }).await?.into_step_value();
+                call.request(self.store_step(call, value)).await?
+            };
+            call.succeeded();
+            Ok(stored)
         };
+        let _ended = Finally(|| {
+            if let Some(job) = self.holder.job().filter(|job| job.interruptions.cancels_handler()) {
+                job.wake(); // that cancellation waits for the running steps
+            }
+        });
         self.holder.reservation().waits.steps.run(Box::pin(step)).await
     }
 
     /// Returns a step's value, or None if it can still get one.
-    async fn read_step(&self, name: &str) -> Result<Option<Vec<u8>>, Error> {
-        checked(operation::QUEUE_STEPS, &self.route, || check_name(name).and_then(|()| self.holder.check_open()))?;
+    async fn read_step(&self, call: &StepCall<'_>) -> Result<Option<Vec<u8>>, Error> {
+        let name = call.name;
+        checked(operation::QUEUE_STEPS, &self.route, || check_name(name).and_then(|()| call.begin()))?;
         let (route, message_id) = (self.route.clone(), self.id);
         let request = QueueStepsRequest { route, message_id, name: Some(name.to_owned()), ..Default::default() };
-        let step = self.client.0.engine().ask(&request).await?.steps.pop();
+        let step = call.request(self.client.0.engine().ask(&request)).await?.steps.pop();
         checked(operation::QUEUE_STEPS, &self.route, || {
             self.holder.check_open()?; // a concurrent wait may have suspended the job
             match step {
@@ -98,13 +126,14 @@ impl QueueMessage {
                 Some(step) if step.jobs > 0 || step.state == QueueStepState::Done => {
                     Err(invalid(format!("step {name:?} has jobs, so it cannot have a value")))
                 }
-                _ => Ok(None),
+                _ => call.admit().map(|()| None), // a concurrent step may have been interrupted
             }
         })
     }
 
     /// Offers a value for a step, and returns the one that the broker has stored.
-    async fn store_step(&self, name: &str, value: Vec<u8>) -> Result<Vec<u8>, Error> {
+    async fn store_step(&self, call: &StepCall<'_>, value: Vec<u8>) -> Result<Vec<u8>, Error> {
+        let name = call.name;
         let (engine, route, message_id) = (self.client.0.engine(), self.route.clone(), self.id);
         let run = async {
             if value.len() as u64 > QUEUE_RESULT_BYTES_MAX {
@@ -112,7 +141,7 @@ impl QueueMessage {
                 return Err(invalid(format!("step {name:?}: {} bytes, but {fit}", value.len())));
             }
             let request = QueueSetStepRequest { route, message_id, name: name.to_owned(), value, ..Default::default() };
-            let reply = resending(engine, request, 0).await?;
+            let reply = call.set_step(request).await?;
             if reply.timed_out { Err(timed_out(name)) } else { Ok(reply.value) }
         };
         engine.operation(operation::QUEUE_SET_STEP, &self.route, run).await.inspect_err(|error| {

@@ -9,6 +9,7 @@ use super::message::{Holder, QueueMessage, Verdict};
 use super::running_steps::RunningSteps;
 use super::send::resending;
 use super::stale::StaleMessages;
+use super::step_call::StepCall;
 use super::steps::check_name;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
@@ -80,18 +81,23 @@ impl Waits {
 /// Ends a wait in flight, also if its future is dropped.
 struct InFlight<'a> {
     holder: &'a Holder,
-    ends_as: WaitState,
+    step: &'a str,
+    /// None: the wait was dropped.
+    ends_as: Option<WaitState>,
 }
 
 impl InFlight<'_> {
     fn end(mut self, state: WaitState) {
-        self.ends_as = state;
+        self.ends_as = Some(state);
     }
 }
 
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        self.holder.end_wait(self.ends_as);
+        if let Some(job) = self.holder.job().filter(|job| self.ends_as.is_none() && !job.is_cancelled()) {
+            job.interruptions.drop_wait(self.step);
+        }
+        self.holder.end_wait(self.ends_as.unwrap_or(WaitState::InDoubt));
     }
 }
 
@@ -112,14 +118,16 @@ impl QueueMessage {
     /// `config.invalid` for a bad name or timeout, `handle.stale` if this delivery already has an outcome,
     /// `conn.unsupported` if the broker lacks the capability `flows`, or the error of the request. If that has an
     /// unknown outcome, or this call is dropped, the job may be suspended. It is then released, and its handler
-    /// cancelled.
+    /// cancelled. A handler that drops this call while its request is in flight fails its attempt instead, so use the
+    /// timeout. A transient error interrupts the step, as described for [`step`](Self::step).
     pub async fn wait(&self, name: impl AsRef<str>, timeout: Option<Duration>) -> Result<Option<Vec<u8>>, Error> {
         let (name, held) = (name.as_ref(), self.holder.reservation());
+        let call = StepCall::new(self, name);
         let request = checked(QUEUE_AWAIT_STEP, &self.route, || {
             check_name(name)?;
             let longest = Duration::from_millis(QUEUE_RETRY_DELAY_MS_MAX);
             check_range("the time to wait", timeout.unwrap_or_default(), Duration::ZERO, longest)?;
-            self.holder.check_open()?;
+            call.begin()?;
             Ok(QueueAwaitStepRequest {
                 route: held.route.clone(),
                 message_id: held.id,
@@ -129,8 +137,9 @@ impl QueueMessage {
                 ..Default::default()
             })
         })?;
-        let run = Box::pin(self.await_step(request));
+        let run = Box::pin(self.await_step(&call, request));
         if let Some(reply) = held.session.engine.operation(QUEUE_AWAIT_STEP, &self.route, run).await? {
+            call.succeeded();
             return Ok((reply.state == QueueAwaitState::Done).then_some(reply.value));
         }
         tokio::task::yield_now().await; // a handler is dropped here, so it cannot ignore the error and continue
@@ -149,7 +158,11 @@ impl QueueMessage {
     }
 
     /// Sends AWAIT and applies its answer to the delivery. None: the reservation has ended.
-    async fn await_step(&self, request: QueueAwaitStepRequest) -> Result<Option<QueueAwaitStepReply>, Error> {
+    async fn await_step(
+        &self,
+        call: &StepCall<'_>,
+        request: QueueAwaitStepRequest,
+    ) -> Result<Option<QueueAwaitStepReply>, Error> {
         let held = self.holder.reservation();
         tokio::select! {
             biased;
@@ -160,9 +173,12 @@ impl QueueMessage {
         if held.waits.state() == WaitState::Suspended {
             return Ok(None);
         }
+        call.admit()?; // a concurrent step or an earlier wait may have been interrupted
         self.holder.begin_wait()?;
-        let in_flight = InFlight { holder: &self.holder, ends_as: WaitState::InDoubt };
-        let (state, result) = match resending(&held.session.engine, request, 0).await {
+        let in_flight = InFlight { holder: &self.holder, step: call.name, ends_as: None };
+        let named = |error: Error| error.named(QUEUE_AWAIT_STEP, &self.route);
+        let reply = async { resending(&held.session.engine, request, 0).await.map_err(named) };
+        let (state, result) = match call.request(reply).await {
             Ok(reply) if reply.state == QueueAwaitState::Suspended => (WaitState::Suspended, Ok(None)),
             Ok(reply) => (WaitState::Idle, Ok(Some(reply))),
             Err(error) if matches!(error.code(), Code::QueueInflightExpired | Code::QueueMessageNotFound) => {

@@ -1,6 +1,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::closing::Receives;
 use super::delivery::{Delivery, take};
 use super::message::{Holder, QueueMessage};
 use crate::base::error::{Error, invalid};
@@ -49,7 +50,8 @@ options!(ReceiveOptions {
 impl QueueClient {
     /// Reserves the oldest messages of the queues that match a selector; none when the wait is over. The caller
     /// completes each message, and extends it when the work takes longer; [`consume`](Self::consume) does both.
-    /// Messages that come for a receive that was dropped are released.
+    /// Messages that come for a receive that was dropped are released. So are all messages without an outcome when the
+    /// client is closed or drained.
     ///
     /// Large bodies are fetched before it returns, up to 64 MiB (`sdk_body_held_bytes_max`). If that fails for a
     /// message, the others are released and the error is returned. The message is delayed for 5 seconds without using
@@ -67,6 +69,7 @@ impl QueueClient {
         let run = async {
             check_terms(selector, options.count, options.reservation)?;
             check_seconds("wait", options.wait, 0, u64::MAX)?;
+            self.0.engine().state::<Receives>().note();
             let mut left = options.wait.as_secs();
             loop {
                 let session = self.0.engine().ready(0, Duration::ZERO).await?;

@@ -34,6 +34,10 @@ impl RunningSteps {
         INSIDE_STEP.scope((), step).await
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.count.get().is_none_or(|count| *count.borrow() == 0)
+    }
+
     /// Returns when no step is in flight. Inside a step it returns at once, or that would wait for itself.
     pub async fn join(&self) {
         if INSIDE_STEP.try_with(|()| ()).is_ok() {

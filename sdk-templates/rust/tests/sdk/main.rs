@@ -3,6 +3,7 @@
 
 mod calls;
 mod client;
+mod closing;
 mod codec;
 mod data;
 mod durable;
@@ -11,6 +12,7 @@ mod flows;
 mod handlers;
 mod headers;
 mod hostile;
+mod interruptions;
 mod job_control;
 mod job_endings;
 mod jobs;

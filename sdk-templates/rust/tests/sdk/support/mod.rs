@@ -6,5 +6,6 @@ pub mod child;
 pub mod fitzd;
 pub mod jobs;
 pub mod older;
+pub mod proxy;
 pub mod read;
 pub mod vectors;

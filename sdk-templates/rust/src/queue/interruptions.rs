@@ -1,0 +1,79 @@
+//! Keeps a handler from acting on a step that was interrupted, but has not failed.
+//!
+//! A handler cannot tell the error of a request from that of a step's function, and may undo work that has succeeded.
+//! So no other step begins until the interrupted one has succeeded, and a handler that tries one runs again later.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use crate::base::error::{Error, failure};
+use crate::base::mutex::lock;
+use crate::generated::errors::Code;
+
+/// What has cut the steps and waits of one delivery short.
+#[derive(Default)]
+pub(super) struct Interruptions(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// The steps that have not succeeded since their interruption, with its error.
+    steps: BTreeMap<String, Error>,
+    /// The interruption for which a call was first rejected. That has fixed the delivery's outcome.
+    fixed_by: Option<(String, Error)>,
+    /// The rejected call had no way to fail.
+    cancels_handler: bool,
+    /// The step whose wait the handler has dropped in flight.
+    dropped_wait: Option<String>,
+}
+
+fn rejection(step: &str, cause: &Error) -> Error {
+    failure(Code::HandleStale, format!("step {step:?} was interrupted, so the job will run again"))
+        .because(cause.clone())
+}
+
+impl Interruptions {
+    pub fn add(&self, step: &str, cause: &Error) {
+        lock(&self.0).steps.insert(step.to_owned(), cause.clone());
+    }
+
+    pub fn succeeded(&self, step: &str) {
+        lock(&self.0).steps.remove(step);
+    }
+
+    /// Fails, and thereby fixes the outcome, if only other steps than this one were interrupted.
+    pub fn admit(&self, step: &str) -> Result<(), Error> {
+        {
+            let mut state = lock(&self.0);
+            if state.fixed_by.is_none() && !state.steps.contains_key(step) {
+                state.fixed_by = state.steps.pop_first();
+            }
+        }
+        self.check_unfixed()
+    }
+
+    /// Fails if a rejected call has fixed the outcome.
+    pub fn check_unfixed(&self) -> Result<(), Error> {
+        lock(&self.0).fixed_by.as_ref().map_or(Ok(()), |(step, cause)| Err(rejection(step, cause)))
+    }
+
+    /// Returns the error of the interruption that has fixed the outcome.
+    pub fn fixed_by(&self) -> Option<Error> {
+        lock(&self.0).fixed_by.as_ref().map(|(_, cause)| cause.clone())
+    }
+
+    pub fn cancel_handler(&self) {
+        lock(&self.0).cancels_handler = true;
+    }
+
+    pub fn cancels_handler(&self) -> bool {
+        lock(&self.0).cancels_handler
+    }
+
+    pub fn drop_wait(&self, step: &str) {
+        lock(&self.0).dropped_wait = Some(step.to_owned());
+    }
+
+    pub fn dropped_wait(&self) -> Option<String> {
+        lock(&self.0).dropped_wait.clone()
+    }
+}

@@ -1,0 +1,111 @@
+//! Applies a handler's rules for steps to one call of `step`, `wait` or `sleep`. For a message of
+//! `receive` it does nothing.
+
+use super::job::Job;
+use super::message::{Holder, QueueMessage, Reservation};
+use super::send::resending;
+use crate::base::error::{Error, failure};
+use crate::base::logging::{Kind, STEP_AFTER_FAILURE, STEP_REPEATED};
+use crate::generated::defaults::RETRY_BACKOFF;
+use crate::generated::errors::{Code, Outcome};
+use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest};
+
+pub(super) struct StepCall<'a> {
+    pub name: &'a str,
+    holder: &'a Holder,
+}
+
+/// Notes an interruption if a request is dropped with its cancelled handler.
+struct Unanswered<'a>(Option<(&'a Job, &'a str)>);
+
+impl Drop for Unanswered<'_> {
+    fn drop(&mut self) {
+        if let Some((job, step)) = self.0.filter(|(job, _)| job.is_cancelled()) {
+            job.interruptions.add(step, &failure(Code::RequestCancelled, "the handler was cancelled"));
+        }
+    }
+}
+
+impl<'a> StepCall<'a> {
+    pub fn new(message: &'a QueueMessage, name: &'a str) -> Self {
+        Self { name, holder: &message.holder }
+    }
+
+    /// Fails if another step was interrupted.
+    pub fn admit(&self) -> Result<(), Error> {
+        self.holder.job().map_or(Ok(()), |job| job.interruptions.admit(self.name))
+    }
+
+    /// Fails if another step was interrupted or the delivery has an outcome, and warns of a name that was used before.
+    pub fn begin(&self) -> Result<(), Error> {
+        self.admit()?;
+        self.holder.check_open()?;
+        if let Some(job) = self.holder.job().filter(|job| job.history.has_returned(self.name)) {
+            warn(job, STEP_REPEATED, &format!("step {:?} has already returned a result", self.name));
+        }
+        Ok(())
+    }
+
+    /// Runs a request of the call. A transient error interrupts the step.
+    pub async fn request<T>(&self, request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let mut unanswered = Unanswered(self.holder.job().map(|job| (job, self.name)));
+        let result = request.await;
+        if let (Some((job, _)), Err(error)) = (unanswered.0.take(), &result)
+            && (error.is_transient() || error.code() == Code::ConnClosed)
+        {
+            job.interruptions.add(self.name, error);
+        }
+        result
+    }
+
+    /// Sends `SET_STEP`. A handler resends it until the broker answers or the delivery ends, because the step's work
+    /// is done. An error response is never resent, so a full quota cannot stall the handler.
+    pub async fn set_step(&self, request: QueueSetStepRequest) -> Result<QueueSetStepReply, Error> {
+        let engine = &self.holder.reservation().session.engine;
+        let Some(job) = self.holder.job() else { return resending(engine, request, 0).await };
+        let is_unanswered = |error: &Error| error.is_transient() && !error.from_broker();
+        let mut result = resending(engine, request.clone(), 0).await;
+        let mut failures = 0_u32;
+        while result.as_ref().is_err_and(is_unanswered) {
+            let resend = async {
+                engine.pause(engine.delay(RETRY_BACKOFF, failures)).await?;
+                resending(engine, request.clone(), 0).await
+            };
+            tokio::select! {
+                biased;
+                () = job.concluded() => break,
+                resent = Box::pin(resend) => result = resent.map_err(|error| error.but(Outcome::Unknown)),
+            }
+            failures = failures.saturating_add(1);
+        }
+        result
+    }
+
+    /// Runs the step's function. It warns if that of another step has failed.
+    pub async fn function<T, E>(&self, run: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let Some(job) = self.holder.job() else { return run.await };
+        if let Some(failed) = job.history.other_failure(self.name) {
+            warn(job, STEP_AFTER_FAILURE, &format!("step {:?} begins after step {failed:?} has failed", self.name));
+        }
+        let result = run.await;
+        if result.is_ok() {
+            job.history.function_succeeded(self.name);
+        } else if !job.is_cancelled() {
+            job.history.function_failed(self.name);
+        }
+        result
+    }
+
+    /// Notes that the call returns a result.
+    pub fn succeeded(&self) {
+        if let Some(job) = self.holder.job() {
+            job.interruptions.succeeded(self.name);
+            job.history.returned(self.name);
+        }
+    }
+}
+
+fn warn(job: &Job, kind: Kind, problem: &str) {
+    let Reservation { route, id, attempt, .. } = &*job.reservation;
+    job.consumer.log.once(kind.of(route).job(*id, *attempt).error(format_args!("job {id}: {problem}")));
+}

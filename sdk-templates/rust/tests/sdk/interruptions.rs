@@ -1,0 +1,277 @@
+//! Steps whose requests fail, waits that a handler drops, and the warnings about steps (Q-152, Q-155, Q-156).
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use fitzwire::testing::ManualClock;
+use fitzwire::{
+    Client, Code, Commit, CommitSendOptions, ConnectOptions, ConsumeOptions, Error, QueueCancelOptions, QueueEntry,
+    QueueGetOptions, QueueJobRecord, QueueJobState, QueueMessage, QueueSetStepOptions, ReceiveOptions, RetryOptions,
+    SendOptions, handler,
+};
+use futures_util::FutureExt;
+use tokio::sync::Notify;
+
+use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, finished, pass_in_child, peek, suspended_at};
+use crate::support::proxy::{AWAIT_STEP, Fault, Proxy, SET_STEP, STEPS};
+
+const CHILDREN: &str = "queue://a/b/children";
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A worker behind a proxy, and a client that watches its jobs.
+struct World {
+    proxy: Proxy,
+    worker: Client,
+    watcher: Client,
+}
+
+impl World {
+    /// Runs a test in a child process. In the parent it returns the lines that were logged.
+    async fn logged(test: impl AsyncFnOnce(&Self)) -> Option<Vec<String>> {
+        Self::logged_with(ConnectOptions::new().request_timeout(HOUR), test).await
+    }
+
+    async fn logged_with(options: ConnectOptions, test: impl AsyncFnOnce(&Self)) -> Option<Vec<String>> {
+        let Ok(url) = std::env::var(BROKER_URL) else {
+            return Some(pass_in_child(&broker(&[])).lines().map(str::to_owned).collect());
+        };
+        let proxy = Proxy::start(&url).await;
+        let worker = options.connect(&proxy.url).await.unwrap();
+        let watcher = ConnectOptions::new().request_timeout(HOUR).connect(&url).await.unwrap();
+        let world = Self { proxy, worker, watcher };
+        tokio::time::timeout(HOUR / 20, Box::pin(test(&world))).await.expect("the test hangs");
+        world.worker.close().await;
+        None
+    }
+
+    /// Sends a job that has one attempt.
+    async fn send(&self, body: &str) -> u64 {
+        let options = SendOptions::default().keep_finished(HOUR).max_attempts(1);
+        self.watcher.queue().send(JOBS, body, options).await.unwrap()
+    }
+
+    async fn get(&self, id: u64) -> QueueJobRecord {
+        self.watcher.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap()
+    }
+
+    /// Waits until a job is snoozed without having used its attempt, and cancels it.
+    async fn snoozed(&self, id: u64) {
+        let is_settled = |job: &QueueJobRecord| !matches!(job.state, QueueJobState::Ready | QueueJobState::Running);
+        let job = eventually(async || Some(self.get(id).await).filter(is_settled)).await;
+        assert_eq!((job.state, job.attempts), (QueueJobState::Delayed, 0), "{job:?}");
+        self.watcher.queue().cancel(JOBS, id, QueueCancelOptions::default()).await.unwrap();
+    }
+
+    async fn seen(&self, kind: u16, count: usize) {
+        eventually(async || (self.proxy.seen(kind) >= count).then_some(())).await;
+    }
+}
+
+async fn step(message: &QueueMessage, name: &str) -> Result<(), Error> {
+    message.step(name, async || Ok::<_, Error>(())).await.map(drop)
+}
+
+async fn failing_step(message: &QueueMessage, name: &str) {
+    message.step(name, async || Err::<(), _>(anyhow::anyhow!("declined"))).await.unwrap_err();
+}
+
+#[tokio::test]
+async fn a_value_is_resent_beyond_the_request_timeout() {
+    let clock = ManualClock::default();
+    let logged = World::logged_with(ConnectOptions::new().clock(&clock).request_timeout(TIMEOUT), async |world| {
+        let ship = handler(async |message: QueueMessage| step(&message, "ship").await);
+        let _consumer = world.worker.queue().consume(JOBS, ship, ConsumeOptions::default()).await.unwrap();
+        world.proxy.fail(SET_STEP, Fault::Lose);
+        let id = world.send("").await;
+        world.seen(SET_STEP, 1).await;
+        clock.advance(TIMEOUT);
+        while world.proxy.seen(SET_STEP) < 2 && world.get(id).await.state == QueueJobState::Running {
+            peek(&world.worker, JOBS).await;
+            clock.advance(Duration::from_millis(10));
+        }
+        assert_eq!(finished(&world.watcher, id).await.state, QueueJobState::Completed);
+    });
+    assert_eq!(logged.await.unwrap_or_default(), [""; 0]);
+}
+
+#[tokio::test]
+async fn after_an_interruption_another_step_is_rejected_and_the_job_is_snoozed() {
+    static CHECKED: AtomicU32 = AtomicU32::new(0);
+    let logged = World::logged(async |world| {
+        let saga = handler(async |message: QueueMessage| {
+            let first = if message.body == b"wait" {
+                message.sleep("ship", Duration::ZERO).await
+            } else {
+                step(&message, "ship").await
+            };
+            assert_eq!(first.unwrap_err().code(), Code::QueueFull);
+            let refund = message.step("refund", async || -> Result<(), Error> { unreachable!() }).await.unwrap_err();
+            let cause = std::error::Error::source(&refund).and_then(|cause| cause.downcast_ref::<Error>());
+            assert!(refund.text().contains(r#""ship""#) && cause.unwrap().code() == Code::QueueFull, "{refund}");
+            let later = [
+                Err(refund),
+                step(&message, "ship").await,
+                message.sleep("nap", HOUR).await,
+                message.complete().await,
+                message.commit(&Commit::new()).await.map(drop),
+                message.retry("", RetryOptions::default()).await,
+                message.reject("").await,
+                message.snooze(HOUR).await,
+            ];
+            assert_eq!(later.map(|call| call.unwrap_err().code()), [Code::HandleStale; 8]);
+            CHECKED.fetch_add(1, Ordering::Relaxed);
+            if message.body == b"fail" { Err("refunded") } else { Ok(()) }
+        });
+        let _consumer = world.worker.queue().consume(JOBS, saga, ConsumeOptions::default()).await.unwrap();
+        for (kind, tries, body) in [(SET_STEP, 1, "return"), (STEPS, 3, "fail"), (AWAIT_STEP, 1, "wait")] {
+            (0..tries).for_each(|_| world.proxy.fail(kind, Fault::Full));
+            world.snoozed(world.send(body).await).await;
+        }
+        assert_eq!((CHECKED.load(Ordering::Relaxed), world.proxy.seen(STEPS), world.proxy.seen(AWAIT_STEP)), (3, 4, 1));
+    });
+    if let Some(lines) = logged.await {
+        let is_report = |line: &String| line.starts_with("fitz.queue.request_failed") && line.contains("(4005)");
+        assert!(!lines.is_empty() && lines.iter().all(is_report), "{lines:?}");
+    }
+}
+
+#[tokio::test]
+async fn without_a_rejected_call_the_result_of_the_handler_counts() {
+    World::logged(async |world| {
+        let saga = handler(async |message: QueueMessage| {
+            let first = step(&message, "ship").await;
+            if message.body == b"give up" {
+                return first;
+            }
+            first.unwrap_err();
+            step(&message, "ship").await?;
+            step(&message, "mail").await
+        });
+        let _consumer = world.worker.queue().consume(JOBS, saga, ConsumeOptions::default()).await.unwrap();
+        for (body, state) in [("repeat", QueueJobState::Completed), ("give up", QueueJobState::Dead)] {
+            world.proxy.fail(SET_STEP, Fault::Full);
+            assert_eq!(finished(&world.watcher, world.send(body).await).await.state, state);
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_received_job_continues_after_an_interruption() {
+    World::logged(async |world| {
+        world.send("").await;
+        let message = world.worker.queue().receive(JOBS, ReceiveOptions::default()).await.unwrap().remove(0);
+        world.proxy.fail(SET_STEP, Fault::Full);
+        step(&message, "ship").await.unwrap_err();
+        step(&message, "refund").await.unwrap();
+        message.complete().await.unwrap();
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn after_an_interruption_no_child_is_sent_and_a_running_step_is_stored() {
+    World::logged(async |world| {
+        let (client, proxy) = (world.worker.clone(), world.proxy.clone());
+        let saga = handler(async move |message: QueueMessage| {
+            let (runs, rejected) = (Notify::new(), Notify::new());
+            let slow = message.step("slow", async || {
+                runs.notify_one();
+                rejected.notified().await;
+                Ok::<_, Error>("kept")
+            });
+            let refund = async {
+                runs.notified().await;
+                proxy.fail(SET_STEP, Fault::Full);
+                let _ = step(&message, "ship").await;
+                let parent = message.as_parent("refund");
+                let _ = client.queue().send(CHILDREN, "", SendOptions::default().parent(parent.clone())).await;
+                let options = CommitSendOptions::default().parent(parent);
+                let _ = client.commit(&Commit::new().send_with(CHILDREN, QueueEntry::new(""), options)).await;
+                rejected.notify_one();
+                std::future::pending::<Result<(), Error>>().await
+            };
+            tokio::join!(slow, refund).1
+        });
+        let _consumer = world.worker.queue().consume(JOBS, saga, ConsumeOptions::default()).await.unwrap();
+        let id = world.send("").await;
+        eventually(async || (world.get(id).await.state == QueueJobState::Delayed).then_some(())).await;
+        let slow = world.watcher.queue().set_step(JOBS, id, "slow", "", QueueSetStepOptions::default()).await.unwrap();
+        assert!(slow.duplicate && peek(&world.watcher, CHILDREN).await.is_empty());
+        world.snoozed(id).await;
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_dropped_wait_fails_the_attempt_unless_it_has_suspended_the_job() {
+    const REASON: &str = r#"the handler cancelled its wait for step "approved"; use the wait's timeout instead"#;
+    let logged = World::logged(async |world| {
+        let hasty = handler(async |message: QueueMessage| {
+            let mut wait = Box::pin(message.wait("approved", (message.body == b"answered").then_some(Duration::ZERO)));
+            assert!(wait.as_mut().now_or_never().is_none()); // it lets concurrent steps begin
+            assert!(wait.as_mut().now_or_never().is_none());
+            Ok::<_, Error>(())
+        });
+        let consumer = world.worker.queue().consume(JOBS, hasty, ConsumeOptions::default()).await.unwrap();
+        let job = finished(&world.watcher, world.send("answered").await).await;
+        assert_eq!((job.state, job.last_error.as_str()), (QueueJobState::Dead, REASON));
+        let id = world.send("suspended").await;
+        suspended_at(&world.watcher, id, "approved").await;
+        consumer.drain().await.unwrap();
+        assert_eq!(world.get(id).await.attempts, 0);
+    });
+    if let Some(lines) = logged.await {
+        let [line] = &lines[..] else { panic!("{lines:?}") };
+        assert!(line.starts_with("fitz.queue.handler_failed") && line.ends_with(REASON), "{line}");
+    }
+}
+
+#[tokio::test]
+async fn a_wait_that_is_dropped_with_its_cancelled_handler_uses_no_attempt() {
+    World::logged(async |world| {
+        let patient = handler(async |message: QueueMessage| message.sleep("nap", HOUR).await);
+        let consumer = world.worker.queue().consume(JOBS, patient, ConsumeOptions::default()).await.unwrap();
+        world.proxy.fail(AWAIT_STEP, Fault::Lose);
+        let id = world.send("").await;
+        world.seen(AWAIT_STEP, 1).await;
+        consumer.close();
+        consumer.wait().await.unwrap();
+        let job = world.get(id).await;
+        assert_eq!((job.state, job.attempts), (QueueJobState::Ready, 0));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_consumer_warns_once_of_each_mistake_with_steps() {
+    let logged = World::logged(async |world| {
+        let client = world.worker.clone();
+        let flow = handler(async move |message: QueueMessage| {
+            failing_step(&message, "retried").await;
+            step(&message, "retried").await?;
+            client.queue().send(CHILDREN, "", SendOptions::default().parent(message.as_parent("child"))).await?;
+            message.sleep("child", Duration::ZERO).await?;
+            step(&message, "mail").await?;
+            if message.body == b"wrong" {
+                message.sleep("mail", HOUR).await?;
+                step(&message, "retried").await?;
+                failing_step(&message, "ship").await;
+                step(&message, "refund").await?;
+                step(&message, "apologize").await?;
+            }
+            Ok::<_, Error>(())
+        });
+        let _consumer = world.worker.queue().consume(JOBS, flow, ConsumeOptions::default()).await.unwrap();
+        for body in ["right", "wrong", "wrong"] {
+            assert_eq!(finished(&world.watcher, world.send(body).await).await.state, QueueJobState::Completed);
+        }
+    });
+    if let Some(lines) = logged.await {
+        let [repeated, after] = &lines[..] else { panic!("{lines:?}") };
+        assert!(repeated.starts_with(r#"fitz.queue.step_repeated "step name is used twice;"#), "{repeated}");
+        assert!(repeated.contains("error=job ") && repeated.contains(r#"step "mail""#), "{repeated}");
+        assert!(after.starts_with(r#"fitz.queue.step_after_failure "step begins after another failed;"#), "{after}");
+        assert!(after.contains(JOBS) && after.contains(r#"step "refund" begins after step "ship""#), "{after}");
+    }
+}

@@ -1,0 +1,112 @@
+//! A proxy that counts the requests of a client, and makes chosen ones fail.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+
+use fitzwire::testing::{push_record, split_records};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+pub const SET_STEP: u16 = 235;
+pub const AWAIT_STEP: u16 = 236;
+pub const STEPS: u16 = 237;
+pub const CLOSING: u16 = 239;
+
+/// A coded envelope with the error `queue.full` (4005) and no message.
+const FULL: [u8; 9] = [1, 0, 0, 0x0f, 0xa5, 0, 0, 0, 0];
+
+/// What happens to a request.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Fault {
+    /// It does not reach the broker.
+    Lose,
+    /// The connection ends instead.
+    Cut,
+    /// Its reply becomes `queue.full`.
+    Full,
+}
+
+#[derive(Default)]
+struct State {
+    seen: BTreeMap<u16, usize>,
+    faults: Vec<(u16, Fault)>,
+}
+
+#[derive(Clone)]
+pub struct Proxy {
+    pub url: String,
+    state: Arc<Mutex<State>>,
+}
+
+impl Proxy {
+    /// Starts a proxy that forwards one connection at a time.
+    pub async fn start(url: &str) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let proxy = Self { url: format!("fitz://{}", listener.local_addr().unwrap()), state: Arc::default() };
+        let (own, target) = (proxy.clone(), url.strip_prefix("fitz://").unwrap().to_owned());
+        tokio::spawn(async move {
+            loop {
+                let (mut client, _) = listener.accept().await.unwrap();
+                let mut broker = TcpStream::connect(&target).await.unwrap();
+                client.set_nodelay(true).and(broker.set_nodelay(true)).unwrap();
+                let ((from_client, to_client), (from_broker, to_broker)) = (client.split(), broker.split());
+                tokio::select! {
+                    _ = own.requests(from_client, to_broker) => {}
+                    _ = own.replies(from_broker, to_client) => {}
+                }
+            }
+        });
+        proxy
+    }
+
+    /// Makes one more request of a type fail.
+    pub fn fail(&self, kind: u16, fault: Fault) {
+        self.state.lock().unwrap().faults.push((kind, fault));
+    }
+
+    /// How many requests of a type the client has sent.
+    pub fn seen(&self, kind: u16) -> usize {
+        self.state.lock().unwrap().seen.get(&kind).copied().unwrap_or_default()
+    }
+
+    fn take(&self, kind: u16, fault: Fault) -> bool {
+        let faults = &mut self.state.lock().unwrap().faults;
+        faults.iter().position(|one| *one == (kind, fault)).map(|index| faults.remove(index)).is_some()
+    }
+
+    async fn requests(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) -> io::Result<()> {
+        loop {
+            let message = read(&mut from).await?;
+            let (kind, _) = split_records(&message, u64::MAX).unwrap().pop().unwrap();
+            *self.state.lock().unwrap().seen.entry(kind).or_default() += 1;
+            if self.take(kind, Fault::Cut) {
+                return Ok(());
+            }
+            if !self.take(kind, Fault::Lose) {
+                write(&mut to, &message).await?;
+            }
+        }
+    }
+
+    async fn replies(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) -> io::Result<()> {
+        loop {
+            let (message, mut changed) = (read(&mut from).await?, Vec::new());
+            for (kind, value) in split_records(&message, u64::MAX).unwrap() {
+                push_record(&mut changed, kind, if self.take(kind, Fault::Full) { &FULL } else { value });
+            }
+            write(&mut to, &changed).await?;
+        }
+    }
+}
+
+async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
+    let mut message = vec![0; from.read_u32().await? as usize];
+    from.read_exact(&mut message).await?;
+    Ok(message)
+}
+
+async fn write(to: &mut (impl AsyncWrite + Unpin), message: &[u8]) -> io::Result<()> {
+    let length = u32::try_from(message.len()).map_err(io::Error::other)?;
+    to.write_all(&[&length.to_be_bytes(), message].concat()).await
+}
