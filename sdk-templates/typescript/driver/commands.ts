@@ -16,7 +16,6 @@ import {
 import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { callNamed } from '@fitzwire/client/testing';
-import { orAbort } from '../src/base/clock.js';
 import { bodyOf, given, hex } from './arguments.js';
 import { attachmentCommands, sourceOf as chunksOf, Sink } from './attachment.js';
 import type { Call, Commands, Result } from './call.js';
@@ -56,7 +55,7 @@ export const commands: Commands = {
   'client.connect': connectClient,
   'client.status': (call) => connStatus(call.handle('client').status),
   // The command has no time limit, which a signal would be to the drain.
-  'client.drain': (call) => orAbort(call.handle('client').drain(), call.signal),
+  'client.drain': (call) => call.handle('client').drain(),
   'client.close': (call) => call.handle('client').close(),
 
   'lease.acquire': async (call) => keepLease(call, await call.handle('client').lease.acquire(...terms(call))),
