@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"go/types"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +24,8 @@ var kit = map[string][]string{
 		"Callback Stop", "Callbacks Add Stop",
 		"Values Get Put Delete Usage", "Stored Get Lookup All Put Delete Usage", "Members Get Put Delete Len All",
 	},
-	"broker/peer":          {"Call"},
+	"broker/peer":          {"Call", "Session.Authorize", "Session.AuthorizeRoute"},
+	"generated/go/wire":    {"AccessLevel", "AccessRead", "AccessWrite"},
 	"generated/go/pattern": {"Grammar ParseRoute ParseSelector", "Route Text Path Clone", "Selector Text"},
 }
 
@@ -42,15 +44,28 @@ func printKit() error {
 				missing[names[0]+"."+member] = true
 			}
 		}
-		declarations(p, func(_, name, detail string) {
+		show := func(_, name, detail string) {
 			if missing[name] {
 				delete(missing, name)
 				fmt.Printf("other\t%s.%s\t%s\n", p.Name(), name, detail)
 			}
-		})
+		}
+		declarations(p, show)
+		interfaceMethods(p, show)
 		if len(missing) > 0 {
 			return fmt.Errorf("%s lacks the supported names %v", folder, slices.Sorted(maps.Keys(missing)))
 		}
 	}
 	return nil
+}
+
+// interfaceMethods reports each method of the package's interfaces alone, so that the kit can list some of them.
+func interfaceMethods(p *types.Package, line func(kind, name, detail string)) {
+	for _, name := range p.Scope().Names() {
+		if i, ok := p.Scope().Lookup(name).Type().Underlying().(*types.Interface); ok {
+			for m := range i.Methods() {
+				line("member", name+"."+m.Name(), text(m.Type()))
+			}
+		}
+	}
 }

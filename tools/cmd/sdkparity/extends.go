@@ -15,6 +15,9 @@ func extends(surface string, old line, detail string) bool {
 	if old.kind == "default" || old.kind == "error" || old.kind == "sample" {
 		return false
 	}
+	if old.kind == "allows" {
+		return allowsAsMuch(old.detail, detail)
+	}
 	if old.kind == "minimum" || old.kind == "maximum" {
 		before, oldErr := strconv.ParseInt(old.detail, 10, 64)
 		after, newErr := strconv.ParseInt(detail, 10, 64)

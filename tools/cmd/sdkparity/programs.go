@@ -19,11 +19,12 @@ import (
 const programs = "programs"
 
 // programKinds are the kinds of its lines. The detail of a command, a route or a document lists what a caller must
-// supply. That of a sample is what a program makes of a fixed input.
+// supply. That of a sample is what a program makes of a fixed input, and that of allows lists the constraints
+// of a JSON schema.
 var programKinds = []string{
 	"command", "arguments", "flag", "choice", "exit", "json", "variable", "setting", "limit", "minimum",
 	"route", "parameter", "field", "metric", "label", "task", "package", "document", "key", "maximum", "sample",
-	"role", "telemetry",
+	"role", "telemetry", "allows", "name",
 }
 
 // surface collects the lines of the surface programs.
@@ -37,7 +38,7 @@ func (s *surface) add(kind, detail string, words ...string) {
 // readPrograms returns the surface programs of the tree in the working directory.
 func readPrograms(ctx context.Context) ([]line, error) {
 	var s surface
-	if err := errors.Join(s.declarations(), s.commandLines(ctx)); err != nil {
+	if err := errors.Join(s.declarations(), s.commandLines(ctx), s.generatedNames(ctx)); err != nil {
 		return nil, err
 	}
 	return parse(programs, s.String())
@@ -45,7 +46,8 @@ func readPrograms(ctx context.Context) ([]line, error) {
 
 // declarations adds what the specification and the Taskfile declare.
 func (s *surface) declarations() error {
-	return errors.Join(s.settings(), s.limits(), s.clientVariables(), s.telemetry(), s.metrics(), s.admin(), s.tasks())
+	return errors.Join(s.settings(), s.limits(), s.clientVariables(), s.telemetry(), s.metrics(), s.tasks(),
+		s.admin(), s.adminRequests(), s.httpAPI())
 }
 
 func readYAML(file string, into any) error {
@@ -204,7 +206,7 @@ func (s *surface) admin() error {
 		}
 		Components struct{ Schemas map[string]schema }
 	}
-	err := readYAML("generated/docs/openapi.json", &api)
+	err := readYAML(adminDocument, &api)
 	// Fields are named by their path in the response, because clients do not see the names of schemas.
 	var fields func(response, path string, of schema, enclosing []string)
 	fields = func(response, path string, of schema, enclosing []string) {

@@ -17,6 +17,7 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 		"spec/bounds.yaml":            {"\n  connect_wait_ms", "removed: limit connect_wait_ms"},
 		"spec/sdk.yaml":               {"FITZ_CA_FILE", "removed: variable clients FITZ_CA_FILE"},
 		"generated/docs/openapi.json": {`"uptime_seconds`, "removed: field GET /v1/status 200 $.uptime_seconds"},
+		httpDocument:                  {`"/v1/kv.get`, "removed: route http POST /v1/kv.get requires"},
 		"Taskfile.yml":                {"\n  gen:notices", "removed: task gen:notices"},
 		"tools/tasks/check.yml":       {"\n  check:drift", "removed: task check:drift"},
 	}
