@@ -9,10 +9,9 @@ import (
 
 // testTypedFlow runs a program that has every call of the guide's table for Python or TypeScript.
 func testTypedFlow(t *testing.T, w *workspace) {
-	heading, source, command := "TypeScript", "order.ts", []string{"node", "dist/order.js"}
+	heading, source := "TypeScript", "order.ts"
 	if w.language == "python" {
 		heading, source = "Python", "order.py"
-		command = []string{"env", "PYTHONPATH=" + filepath.Join(w.sdk, "src"), pythonProgram(w, "python"), source}
 	}
 	_, table, _ := strings.Cut(read(t, filepath.Join(w.root, "docs/guides/typed-flows.md")), "| to | "+heading+" |")
 	table, _, _ = strings.Cut(table, "\n\n")
@@ -26,5 +25,13 @@ func testTypedFlow(t *testing.T, w *workspace) {
 			t.Errorf("%s lacks the guide's call %s", source, call[0])
 		}
 	}
-	w.run(t, append(command, startBroker(t).url)...)
+	w.run(t, append(flowCommand(w), startBroker(t).url)...)
+}
+
+// flowCommand starts the program with the typed flow.
+func flowCommand(w *workspace) []string {
+	if w.language == "python" {
+		return []string{"env", "PYTHONPATH=" + filepath.Join(w.sdk, "src"), pythonProgram(w, "python"), "order.py"}
+	}
+	return []string{"node", "dist/order.js"}
 }

@@ -8,6 +8,9 @@ import (
 // addScriptContracts adds the contracts that only Python and TypeScript need. Their backends lay out
 // lines themselves, and take from a prelude only what a contract uses.
 func addScriptContracts(t *testing.T, w *workspace) {
+	if w.released { // it has its own
+		return
+	}
 	w.generate(t, "edges", "testdata/edges.yaml")
 	w.generate(t, "flow", "testdata/flow.yaml")
 	lone := &draft{name: "lone"}

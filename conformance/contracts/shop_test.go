@@ -7,12 +7,13 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-// testShop runs the three services of the example, each with only its derived grants.
+// testShop runs the three services of the example, each with only its derived grants. The probes of
+// releases run it too, so a new command needs a test of its own.
 func testShop(t *testing.T, webLanguage, workerLanguage *workspace) {
 	b := startBroker(t)
-	runFitz(t, []string{"FITZ_URL=" + b.url}, "contract", "apply", "--file", shopContract)
+	runFitz(t, []string{"FITZ_URL=" + b.url}, "contract", "apply", "--file", webLanguage.shop)
 	start := func(w *workspace, service string) *probe {
-		return w.startProbe(t, b, strings.Fields(runFitz(t, nil, "contract", "grants", service, "--file", shopContract))...)
+		return w.startProbe(t, b, strings.Fields(runFitz(t, nil, "contract", "grants", service, "--file", webLanguage.shop))...)
 	}
 	web, mailer, billing := start(webLanguage, "web"), start(workerLanguage, "mailer"), start(workerLanguage, "billing")
 	mailer.expect(t, "ok", "mailer")

@@ -45,6 +45,8 @@ type workspace struct {
 	sdk       string   // root/sdk-templates/LANGUAGE
 	files     []string // the generated files, relative to dir
 	command   []string // starts the probe
+	shop      string   // the contract file of the probe's shop
+	released  bool     // the probe and its contracts are those of a release
 }
 
 // build builds the SDK, generates every contract, and compiles the probe.
@@ -57,7 +59,7 @@ func build(t *testing.T, l *languages.Language) *workspace {
 	check(t, err)
 	check(t, l.Prepare(t.Context(), root, t.Output()))
 	w := &workspace{
-		language: l.Name, toolchain: tools, root: root,
+		language: l.Name, toolchain: tools, root: root, shop: shopContract,
 		dir: filepath.Join(root, ".task/contracts", l.Name), sdk: filepath.Join(root, l.Folder()),
 	}
 	sources := os.DirFS(filepath.Join("testdata", l.Name))
@@ -80,6 +82,11 @@ func build(t *testing.T, l *languages.Language) *workspace {
 func (w *workspace) generate(t *testing.T, name, contractFile string) string {
 	out := t.TempDir()
 	runFitz(t, nil, "contract", "gen", "--file", contractFile, "--language", w.language, "--out", out)
+	return w.add(t, name, out)
+}
+
+// add copies a contract's code from the folder out to the workspace, and returns it.
+func (w *workspace) add(t *testing.T, name, out string) string {
 	written, err := os.ReadDir(out)
 	if err != nil || len(written) != 1 {
 		t.Fatalf("gen wrote %v for %s: %v", written, name, err)
