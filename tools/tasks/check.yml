@@ -130,7 +130,7 @@ tasks:
       - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
 
   check:compat:behaviour:
-    desc: Run each release's client scenarios against today's broker, with that release's Go SDK; select with -- --release V --scenario 'ID*'
+    desc: Compare default limits, capacities, Python and TypeScript programs and Go client scenarios with those of the releases; select with -- --only PART --release V --scenario 'ID*'
     env: {GOGC: 400}
     cmds:
       - go run ./tools/cmd/sdkbehaviour {{.CLI_ARGS}}

@@ -1,11 +1,17 @@
-// Command sdkbehaviour runs the client scenarios of each release against today's broker, with that release's Go SDK
-// and runner. It fails if an expectation differs and corrections.yaml does not list it, or if a listed one holds. It
-// runs in the root of the source tree.
+// Command sdkbehaviour checks that what worked with a release works with today's tree. It runs in the root of the
+// source tree, and has these parts:
 //
-//	sdkbehaviour [--release V] [--scenario PATTERN] [--brokers DIR]
+//	limits     no default limit is lower than in a release
+//	capacity   the defaults hold as many jobs of each kind as those of each release
+//	programs   a release's programs in Python and TypeScript print the same with today's SDKs and broker
+//	scenarios  a release's client scenarios pass against today's broker, with that release's Go SDK and runner
 //
-// The folder scenarios/<version> adds scenarios for behaviour that a release had and did not test. They are written in
-// that release's format, and must pass with its own broker.
+//	sdkbehaviour [--only PART,PART] [--release V] [--scenario PATTERN] [--brokers DIR]
+//
+// A scenario fails if an expectation differs and corrections.yaml does not list it, or if a listed one holds.
+//
+// The folders scenarios/<version> and programs/<version> add cases for behaviour that a release had and did not test.
+// They are written for that release, and must pass with its own broker.
 package main
 
 import (
@@ -37,16 +43,20 @@ const (
 )
 
 type command struct {
-	out                        io.Writer
-	release, scenario, brokers string
+	out                              io.Writer
+	only, release, scenario, brokers string
 }
+
+// parts are the values of --only, in the order in which they run.
+var parts = []string{"limits", "capacity", "programs", "scenarios"}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c := command{out: os.Stdout}
+	flag.StringVar(&c.only, "only", "", "run only these `parts`, of "+strings.Join(parts, ",")+" (default: all, or scenarios with --scenario)")
 	flag.StringVar(&c.release, "release", "", "run only the release with this `version`")
-	flag.StringVar(&c.scenario, "scenario", "*", "run only the scenarios whose id matches this `pattern`")
+	flag.StringVar(&c.scenario, "scenario", "*", "run only the scenarios or programs whose name matches this `pattern`")
 	flag.StringVar(&c.brokers, "brokers", "", "`folder` with the fitzd and fitzd-test to test (default: build them)")
 	flag.Parse()
 	if flag.NArg() > 0 {
@@ -63,21 +73,17 @@ func (c *command) run(ctx context.Context) error {
 	if _, err := path.Match(c.scenario, ""); err != nil {
 		return fmt.Errorf("--scenario: %w", err)
 	}
-	list, err := releases.Since(".", firstRelease)
+	selected, err := c.selectedParts()
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(correctionsFile)
+	all, err := releases.Read(".")
 	if err != nil {
 		return err
 	}
-	corrections, err := parseCorrections(text, list)
-	if err != nil {
-		return fmt.Errorf("%s: %w", correctionsFile, err)
-	}
-	list = slices.DeleteFunc(list, func(r releases.Release) bool { return c.release != "" && r.Version != c.release })
-	if len(list) == 0 {
-		return fmt.Errorf("--release: %s lists no release %s from %s on", releases.File, c.release, firstRelease)
+	chosen := slices.DeleteFunc(slices.Clone(all), func(r releases.Release) bool { return c.release != "" && r.Version != c.release })
+	if len(chosen) == 0 {
+		return fmt.Errorf("--release: %s lists no release %s", releases.File, c.release)
 	}
 	work, err := filepath.Abs(workFolder)
 	if err != nil {
@@ -88,22 +94,80 @@ func (c *command) run(ctx context.Context) error {
 		return err
 	}
 	var findings []string
+	for _, part := range selected {
+		var found []string
+		switch part {
+		case "limits":
+			found, err = c.checkLimits(chosen)
+		case "capacity":
+			found, err = c.checkCapacities(ctx, all, chosen, broker.Real[0])
+		case "programs":
+			found, err = c.checkPrograms(ctx, chosen, all[len(all)-1], broker.Real[0], work)
+		case "scenarios":
+			found, err = c.checkScenarios(ctx, chosen, broker, work)
+		}
+		findings = append(findings, found...)
+		if err != nil { // the other parts may still show something
+			findings = append(findings, part+": "+err.Error())
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	if len(findings) > 0 {
+		return fmt.Errorf("failed:\n\n%s", strings.Join(findings, "\n\n"))
+	}
+	return nil
+}
+
+// selectedParts returns the parts that the flags select.
+func (c *command) selectedParts() ([]string, error) {
+	switch {
+	case c.only == "" && c.scenario == "*":
+		return parts, nil
+	case c.only == "":
+		return []string{"scenarios"}, nil
+	}
+	selected := strings.Split(c.only, ",")
+	for _, part := range selected {
+		if !slices.Contains(parts, part) {
+			return nil, fmt.Errorf("--only: %q is none of %s", part, strings.Join(parts, ", "))
+		}
+	}
+	return selected, nil
+}
+
+// checkScenarios runs the client scenarios of the chosen releases, from firstRelease on.
+func (c *command) checkScenarios(
+	ctx context.Context, chosen []releases.Release, broker engine.BrokerSource, work string,
+) (findings []string, _ error) {
+	list, err := releases.Since(".", firstRelease)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(correctionsFile)
+	if err != nil {
+		return nil, err
+	}
+	corrections, err := parseCorrections(text, list)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", correctionsFile, err)
+	}
 	ran := 0
-	for _, r := range list {
+	for _, r := range slices.DeleteFunc(list, func(r releases.Release) bool { return !slices.Contains(chosen, r) }) {
 		cases, found, err := c.check(ctx, r, corrections, broker, filepath.Join(work, r.Version))
 		if err != nil {
-			return fmt.Errorf("%s: %w", r.Version, err)
+			return findings, fmt.Errorf("%s: %w", r.Version, err)
 		}
 		ran, findings = ran+cases, append(findings, found...)
 	}
 	switch {
 	case len(findings) > 0:
-		return fmt.Errorf("failed:\n\n%s\n\nFix the broker. If a release's expectation was a wrong result, list it in %s",
-			strings.Join(findings, "\n\n"), correctionsFile)
+		return append(findings, "Fix the broker. If a release's expectation was a wrong result, list it in "+correctionsFile), nil
 	case ran == 0:
-		return fmt.Errorf("no client scenario matches %q", c.scenario)
+		return nil, fmt.Errorf("no client scenario from %s on matches %q", firstRelease, c.scenario)
 	}
-	return nil
+	return nil, nil
 }
 
 // broker returns the programs under test.

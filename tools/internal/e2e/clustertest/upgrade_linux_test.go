@@ -3,7 +3,6 @@ package clustertest
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,16 +20,9 @@ const firstClusterRelease = "0.2.0"
 
 // buildRelease builds a release's fitzd from the Git history, and keeps it for later runs.
 func buildRelease(t *testing.T, release releases.Release) string {
-	folder, err := releases.Cached(root, release, "unoptimised-fitzd", func(tree, into string) error {
-		// The dependencies are in the build cache. The rest compiles fastest without optimisation.
-		build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-gcflags=./...=-N -l -dwarf=false", "-ldflags=-s -w", "-o", into, "./broker/cmd/fitzd")
-		if output, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("%w\n%s", err, output)
-		}
-		return nil
-	})
+	program, err := releases.Broker(root, release)
 	must(t, err)
-	return filepath.Join(folder, "fitzd")
+	return program
 }
 
 // withEarlierReleases runs a test for each release with clusters before the last, because operators may skip versions.
