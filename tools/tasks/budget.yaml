@@ -40,7 +40,7 @@ parts:
   - {task: "docs", minutes: 1}
   - {task: "check:lint", minutes: 5, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "check:compat", minutes: 6, holds: [dotnet], ignores: [docs, ci], reads: [docs/reference/api.md]}
-  - {task: "check:compat:behaviour", minutes: 2, holds: [cores], ignores: [docs, ci, go-tests, go, sdks]}
+  - {task: "check:compat:behaviour", minutes: 5, holds: [cores], ignores: [docs, ci, go-tests, rust, dotnet]}
   - {task: "test:slow", minutes: 3, holds: [cores]}
   - {task: "test:programs", minutes: 13, holds: [cores]}
   - {task: "test:race", minutes: 8, holds: [cores]}
@@ -52,7 +52,7 @@ parts:
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:typescript", minutes: 0.7, holds: [fleet], ignores: *not-typescript-or-go,
     reads: [tools/cmd/fitz-up/]}
-  - {task: "contracts:typescript", minutes: 1, holds: [contracts], ignores: *not-typescript-or-go,
+  - {task: "contracts:typescript", minutes: 1.5, holds: [contracts], ignores: *not-typescript-or-go,
     reads: [conformance/contracts/]}
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
@@ -64,7 +64,7 @@ parts:
   - {task: "guides:python", minutes: 0.3, ignores: &not-python-or-go [docs, ci, go-tests, typescript, rust, dotnet],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:python", minutes: 0.7, holds: [fleet], ignores: *not-python-or-go, reads: [tools/cmd/fitz-up/]}
-  - {task: "contracts:python", minutes: 1, holds: [contracts], ignores: *not-python-or-go,
+  - {task: "contracts:python", minutes: 1.5, holds: [contracts], ignores: *not-python-or-go,
     reads: [conformance/contracts/, docs/guides/contracts.md]}
   - {task: "test:celery:oldest", minutes: 1, ignores: *not-python}
   - {task: "test:django", minutes: 1, ignores: *not-python}
@@ -75,7 +75,7 @@ parts:
   - {task: "guides:rust", minutes: 0.3, ignores: &not-rust-or-go [docs, ci, go-tests, typescript, python, dotnet],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:rust", minutes: 0.7, holds: [fleet], ignores: *not-rust-or-go, reads: [tools/cmd/fitz-up/]}
-  - {task: "contracts:rust", minutes: 1, holds: [contracts], ignores: *not-rust-or-go,
+  - {task: "contracts:rust", minutes: 1.5, holds: [contracts], ignores: *not-rust-or-go,
     reads: [conformance/contracts/]}
 
   - {task: "unit:dotnet", minutes: 4, holds: [dotnet],
@@ -85,11 +85,11 @@ parts:
   - {task: "guides:dotnet", minutes: 0.3, ignores: &not-dotnet-or-go [docs, ci, go-tests, typescript, python, rust],
     reads: [docs/guides/, internal/dev/doctest/]}
   - {task: "fleet:sdk:dotnet", minutes: 0.7, holds: [fleet], ignores: *not-dotnet-or-go, reads: [tools/cmd/fitz-up/]}
-  - {task: "contracts:dotnet", minutes: 1, holds: [contracts, dotnet], ignores: *not-dotnet-or-go,
+  - {task: "contracts:dotnet", minutes: 1.5, holds: [contracts, dotnet], ignores: *not-dotnet-or-go,
     reads: [conformance/contracts/]}
 
   - {task: "conformance:bodies", minutes: 0.5, holds: [conformance], ignores: &not-go [docs, ci, go-tests, sdks]}
-  - {task: "contracts:go", minutes: 1, holds: [contracts], ignores: *not-go, reads: [conformance/contracts/]}
+  - {task: "contracts:go", minutes: 1.5, holds: [contracts], ignores: *not-go, reads: [conformance/contracts/]}
   - {task: "conformance:follower", minutes: 1, holds: [conformance], ignores: *not-go}
   - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
   - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
