@@ -710,6 +710,9 @@ clauses:
   ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}, {test: broker/store/disk TestSpaceComesBackBesideAParkedCompaction}]}
   ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestStartFreesOutdatedListsOfFiles}, {test: broker/store TestFileSystemWithoutASize}]}
   ST-16: {proof: [{test: broker/store TestSalvageOfAnyFile}, {test: broker/store TestSalvageLosesOnlyTheBadPart}, {test: broker/store TestRepairOfAnyRows}, {test: broker/store TestRepairNamesWhatIsLost}]}
+  ST-17: {proof: [{test: broker/store TestPowerCutDuringRecoveryFromAnotherFault}, {test: broker/store TestStartSyncsTheNamesThatAKilledStartHasLeft}, {test: broker/store TestPackWhoseSyncFailedIsReadFromTheDisk}, {test: broker/cluster TestNodeSurvivesASecondFaultDuringRecovery}]}
+  ST-18: {proof: [{test: broker/store TestLogThatLostItsEndInAPowerCutIsRejected}, {test: broker/store TestWriteDoesNotWaitForTheSyncOfVersion}, {test: broker/store TestStartWarnsOfATornRecordOnly}, {test: broker/cluster TestNodeWhoseLogLostItsEndDoesNotStart}]}
+  ST-19: {proof: [{test: broker/store TestCleanStopLeavesNothingOnlyInTheLog}, {test: broker/store TestStopOnAFullDiskKeepsTheLog}]}
   ST-20: {proof: [{test: broker/internal/e2e TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker/internal/e2e TestOverwritesDoNotUseUpAQuota}, {test: broker/internal/e2e TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
   ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}

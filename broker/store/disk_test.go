@@ -46,6 +46,17 @@ func clone(files *vfs.MemFS, percent int) *vfs.MemFS {
 	return files.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: rand.New(rand.NewPCG(0, 0))})
 }
 
+// killed returns the files as the kill of an idle engine leaves them, with its latest writes only in the log.
+func killed(t *testing.T, e store.Engine, files *vfs.MemFS) *vfs.MemFS {
+	t.Helper()
+	await(t, "the background work", func() bool { return !e.Rest() })
+	survivor := clone(files, 100)
+	if err := e.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return survivor
+}
+
 // filled returns a directory with table files and a log, in which every write is flushed, and its pairs.
 func filled(t *testing.T) (*vfs.MemFS, pairs) {
 	files, all, random := vfs.NewCrashableMem(), pairs{}, rand.NewChaCha8([32]byte{})
@@ -57,9 +68,7 @@ func filled(t *testing.T) (*vfs.MemFS, pairs) {
 			write(t, e, n, value)
 			all[string(keyOf(n))] = string(value)
 		}
-		if err := e.Close(); err != nil {
-			t.Fatal(err)
-		}
+		files = killed(t, e, files)
 	}
 	return files, all
 }
@@ -196,7 +205,7 @@ func TestTablesAreWrittenInSteps(t *testing.T) {
 		write(t, e, n, value)
 	}
 	must(readAll(e))
-	found := must(readAll(must(disk.Open(o)))) // a start writes the log out as a table
+	found := must(readAll(must(disk.Open(o)))) // the stop has written the log out as a table
 	if len(found) != 20 || writes.Load() == 0 || writes.Load() > 10 {
 		t.Fatalf("%d pairs of a block each were written with %d calls", len(found), writes.Load())
 	}

@@ -57,9 +57,7 @@ func rewritten(t *testing.T) (*vfs.MemFS, pairs) {
 			}
 			apply(t, e, batch)
 		}
-		if err := e.Close(); err != nil {
-			t.Fatal(err)
-		}
+		files = killed(t, e, files)
 	}
 	return files, all
 }
@@ -140,22 +138,20 @@ func TestSalvageLosesOnlyTheBadPart(t *testing.T) {
 // ST-16: a value that the bad block has replaced is copied only on request, and is listed either way.
 func TestSalvageOfAnOverwrittenKey(t *testing.T) {
 	live, older, newer := vfs.NewCrashableMem(), noise(1, 300), noise(2, 300)
-	// Each start turns the log into a table. The third table would merge the first two, and drop the older value.
+	for _, value := range [][]byte{older, newer} {
+		e := must(disk.Open(directory(live)))
+		write(t, e, 1, value)
+		live = killed(t, e, live)
+	}
+	// Each start turns the log into a table. The table after that would merge the two, and drop the older value.
 	var tables atomic.Int64
 	var unmerged atomic.Pointer[vfs.MemFS]
 	watched := storetest.Watch(live, func(op errorfs.Op) error {
-		if op.Kind == errorfs.OpCreate && path.Ext(op.Path) == ".sst" && tables.Add(1) == 3 {
+		if op.Kind == errorfs.OpCreate && path.Ext(op.Path) == ".sst" && tables.Add(1) == 2 {
 			unmerged.Store(clone(live, 100))
 		}
 		return nil
 	})
-	for _, value := range [][]byte{older, newer} {
-		e := must(disk.Open(directory(watched)))
-		write(t, e, 1, value)
-		if err := e.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	defer must(disk.Open(directory(watched))).Close()
 	await(t, "the compaction", func() bool { return unmerged.Load() != nil })
 	for keepOlder, want := range map[bool]string{false: "", true: string(older)} {

@@ -35,6 +35,7 @@ tasks:
     desc: Cut the power during the store's longer operations, with 1,000 seeds each
     cmds:
       - '{{.GO_TEST_LONG}} -count 1 -run "PowerCuts?During|FlowsEndAfterASalvage|OverlayReadsLike" ./broker/store -seeds 1000'
+      - '{{.GO_TEST_LONG}} -count 1 -run DuringRecovery ./broker/cluster -seeds 1000'
 
   long:scan:
     desc: Scan a million keys while others write

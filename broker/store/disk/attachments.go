@@ -78,10 +78,14 @@ func (a *attachments) List() (map[filestore.Name]int64, error) {
 	return lengths, nil
 }
 
-// recover removes the files of uploads that a crash has cut. It syncs the names of the others, which a row may get from now on.
+// recover removes the files of uploads that a crash has cut. It syncs the names of the others, and settles the packs that
+// were open, because a row may name their files from now on.
 func (a *attachments) recover() error {
 	names, err := a.names()
 	if err != nil || len(names) == 0 {
+		return err
+	}
+	if err := (packs{a}).settle(); err != nil {
 		return err
 	}
 	for _, text := range names {

@@ -22,6 +22,7 @@ type deferral struct {
 	drainsLeft     int // 0 while compactions may run
 	began, written time.Time
 	compactions    int // that are running
+	forGood        bool
 }
 
 func (d *deferral) update(change func()) {
@@ -43,6 +44,9 @@ func (d *deferral) begin() {
 	})
 }
 
+// beginForGood lets no further compaction start, because closing Pebble would wait for it.
+func (d *deferral) beginForGood() { d.update(func() { d.forGood = true }) }
+
 // end lets compactions run. It reports whether the scheduler has yet to learn that.
 func (d *deferral) end() (waiting bool) {
 	d.update(func() { d.drainsLeft, waiting = 0, !d.began.IsZero() })
@@ -56,5 +60,5 @@ func (d *deferral) active() bool {
 	if d.drainsLeft == 0 || time.Since(d.began) >= deferralMax || time.Since(d.written) >= deferralPause {
 		d.drainsLeft, d.began = 0, time.Time{}
 	}
-	return d.drainsLeft > 0
+	return d.drainsLeft > 0 || d.forGood
 }

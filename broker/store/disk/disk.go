@@ -69,7 +69,10 @@ type engine struct {
 	reclaim    *time.Timer
 	reclaiming sync.Mutex // held from Reclaim until its timer has done
 
+	replacingWitness sync.Mutex // keeps the background fsync from a witness that markLatest closes
+
 	followsCleanStop bool
+	tornLog          string // the overlay's log whose end the start discards, if any
 }
 
 func (e *engine) Apply(batches []store.Batch, flush bool) error {
@@ -227,6 +230,9 @@ func (e *engine) Close() (err error) {
 		e.reclaiming.Lock()
 	}
 	e.shrinker.close()
+	if e.serving.Load() {
+		e.writeOutAtStop()
+	}
 	if e.overlay != nil {
 		err = e.overlay.Close()
 	}

@@ -22,18 +22,23 @@ type dormant struct {
 	snapshots sync.Map // of *dormantSnapshot, as keys
 }
 
-// spaceToOpen returns the free bytes that opening for writing takes: a table with the data of the logs, and a new list of files, which is
-// no larger than the present one.
+// spaceToOpen returns the free bytes that opening for writing takes.
 func (e *engine) spaceToOpen() uint64 {
+	logged := e.db.Metrics().MemTable.Size
+	if e.overlay != nil {
+		logged += uint64(e.overlay.Recovered().Bytes)
+	}
+	return e.spaceToWriteOut(logged)
+}
+
+// spaceToWriteOut returns the free bytes for a table with that much data of the logs, and for a new list of files, which is no larger
+// than the present one.
+func (e *engine) spaceToWriteOut(logged uint64) uint64 {
 	var list int64
 	for _, name := range e.files("MANIFEST-") {
 		if info, err := e.FS.Stat(name); err == nil {
 			list = max(list, info.Size())
 		}
-	}
-	logged := e.db.Metrics().MemTable.Size
-	if e.overlay != nil {
-		logged += uint64(e.overlay.Recovered().Bytes)
 	}
 	return logged + lastBytes + uint64(list)
 }

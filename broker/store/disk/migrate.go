@@ -42,6 +42,8 @@ func (e *engine) migrate() error {
 
 // markLatest replaces the file VERSION with one that names the latest format. All writes are synced.
 func (e *engine) markLatest() error {
+	e.replacingWitness.Lock()
+	defer e.replacingWitness.Unlock()
 	err := e.witness.Close() // Windows cannot replace an open file
 	e.witness, e.format = nil, e.Formats.Latest()
 	if err == nil {

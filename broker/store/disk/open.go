@@ -25,12 +25,14 @@ type Options struct {
 	FS     vfs.FS // nil: that of the machine
 	// Fail gets the errors of background work, except corruption, and must not return (ST-05).
 	Fail func(error)
-	// Log gets the progress of a migration. Nil discards it.
+	// Log gets warnings and the progress of a migration. Nil discards them.
 	Log *slog.Logger
 	// Formats replaces store.Formats() in tests of migrations.
 	Formats store.History
 	// MaintainEvery replaces the second between two steps of background work in tests.
 	MaintainEvery time.Duration
+	// DropCache replaces the call that removes a file from the kernel's page cache, in tests that simulate that cache.
+	DropCache func(name string) error
 }
 
 func (o *Options) dbDir() string       { return o.FS.PathJoin(o.Dir, "db") }
@@ -41,10 +43,14 @@ func (o *Options) witnessFile() string { return o.FS.PathJoin(o.Dir, "VERSION") 
 func Open(o Options) (store.Engine, error) {
 	var sleeping store.Engine
 	opened, err := own(o, true, func(e *engine) error {
+		if err := e.settle(); err != nil {
+			return err
+		}
 		exists, err := e.verify()
 		if err != nil {
 			return err
 		}
+		e.warnOfTornRecords()
 		if err := e.takeCleanStop(); err != nil {
 			return refused(err)
 		}
@@ -87,7 +93,14 @@ func (e *engine) openForWriting(served bool) (err error) {
 	if err != nil {
 		return err
 	}
-	return e.openWitness()
+	if err := e.openWitness(); err != nil {
+		return err
+	}
+	// The recovered writes are in tables. Clients will see them, and a node will report them to its leader as stored.
+	if err := e.witness.write(e.format, e.writes); err != nil {
+		return err
+	}
+	return e.witness.sync()
 }
 
 // Check opens a directory for reading only, when every checksum is right. Data of an older format is migrated in memory.
@@ -134,6 +147,9 @@ func (o Options) withDefaults() Options {
 	if o.Formats == nil {
 		o.Formats = store.Formats()
 	}
+	if o.DropCache == nil {
+		o.DropCache = func(name string) error { return dropCache(o.FS, name) }
+	}
 	return o
 }
 
@@ -178,7 +194,10 @@ func makeDir(files vfs.FS, name string) error {
 	if exists(files, name) || parent == name {
 		return nil
 	}
-	if err := makeDir(files, parent); err != nil {
+	if exists(files, parent) {
+		// A start that was killed may have made it. If its own parent cannot be synced, no start can have.
+		_ = syncDir(files, files.PathDir(parent))
+	} else if err := makeDir(files, parent); err != nil {
 		return err
 	}
 	if err := files.MkdirAll(name, 0o700); err != nil {
@@ -208,7 +227,7 @@ func (e *engine) verify() (served bool, err error) {
 		var logged overlay.Recovery
 		logged, err = e.openOverlay(present.last)
 		present = tally{present.count + logged.Last - present.last, logged.Last}
-		flushed = max(flushed, logged.Synced)
+		flushed, e.tornLog = max(flushed, logged.Synced), logged.Torn
 	}
 	switch e.writes = max(flushed, present.last); {
 	case err != nil:

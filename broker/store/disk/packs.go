@@ -65,6 +65,24 @@ func (p packs) List() (listed []filestore.PackInfo, err error) {
 	return slices.CompactFunc(listed, func(a, b filestore.PackInfo) bool { return a.Number == b.Number }), nil
 }
 
+// settle removes from the unsealed packs the records whose fsync has failed. Sealed packs have none.
+func (p packs) settle() error {
+	listed, err := p.List()
+	if err != nil {
+		return err
+	}
+	for _, pack := range listed {
+		if pack.Sealed {
+			continue
+		}
+		// The files of a pack that is lost count as missing.
+		if err := p.of.settleFile(p.Path(pack.Number, false)); err != nil && !store.IsCorruption(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 func (p packs) Create(number uint32) (filestore.File, error) {
 	if _, err := p.of.open(); err != nil {
 		return nil, err

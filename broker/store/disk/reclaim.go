@@ -51,6 +51,7 @@ func (e *engine) noteDeletes(batches []store.Batch) {
 
 // maintain runs until the engine closes.
 func (e *engine) maintain() {
+	e.background.Go(e.keepWitnessSynced)
 	ticker := time.NewTicker(cmp.Or(e.MaintainEvery, maintainEvery))
 	defer ticker.Stop()
 	ctx, cancel := context.WithCancel(context.Background())

@@ -67,6 +67,26 @@ func (e *engine) writeOut() <-chan struct{} {
 	return flushed
 }
 
+// writeOutAtStop moves all writes to table files, so that a stopped directory does not depend on its logs (ST-19). A stop
+// must not fail on a full disk, so there the writes stay in the logs, which are synced.
+func (e *engine) writeOutAtStop() {
+	var logged uint64
+	if e.overlay != nil {
+		logged = uint64(e.overlay.Undrained())
+	} else {
+		logged = e.db.Metrics().MemTable.Size
+	}
+	if logged == 0 {
+		return
+	}
+	if free, _ := e.available(); free < e.spaceToWriteOut(logged) {
+		e.Log.Warn("the disk is full, so the latest writes stay in the log", "dir", e.Dir)
+		return
+	}
+	e.deferral.beginForGood()
+	<-e.writeOut()
+}
+
 // tables implements overlay.Tables.
 type tables struct{ e *engine }
 

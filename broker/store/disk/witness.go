@@ -1,10 +1,13 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -16,9 +19,15 @@ import (
 // ST-07 forbids that. So every write is counted in the data, which shows a hole, and the number of flushed writes is noted beside the data,
 // which shows a missing end.
 
-// witness is the file VERSION. It is overwritten after each flush, within one sector, and not flushed itself: a power cut can leave an
-// older number, never a newer one.
-type witness struct{ vfs.File }
+// witness is the file VERSION. It is overwritten after each fsync of the log, within one sector, and synced in the background, so that
+// no write waits for two fsyncs. A power cut can leave the number of a second earlier, never a newer one (ST-18).
+type witness struct {
+	vfs.File
+	unsynced atomic.Bool
+}
+
+// witnessSyncEvery is the time between two fsyncs of a witness that changes.
+const witnessSyncEvery = time.Second
 
 func witnessText(format int, flushed uint64) []byte {
 	text := fmt.Appendf(nil, "fitz data %d\nflushed %020d\n", format, flushed)
@@ -27,7 +36,41 @@ func witnessText(format int, flushed uint64) []byte {
 
 func (w *witness) write(format int, flushed uint64) error {
 	_, err := w.WriteAt(witnessText(format, flushed), 0)
+	w.unsynced.Store(true)
 	return err
+}
+
+// sync makes the last write durable. It may run alongside the next one.
+func (w *witness) sync() error {
+	if !w.unsynced.Swap(false) {
+		return nil
+	}
+	return w.SyncData()
+}
+
+// keepWitnessSynced runs until the engine closes.
+func (e *engine) keepWitnessSynced() {
+	ticker := time.NewTicker(cmp.Or(e.MaintainEvery, witnessSyncEvery))
+	defer ticker.Stop()
+	for {
+		select {
+		case <-e.closing:
+			return
+		case <-ticker.C:
+		}
+		if err := e.syncWitness(); err != nil {
+			e.Fail(err)
+		}
+	}
+}
+
+func (e *engine) syncWitness() error {
+	e.replacingWitness.Lock()
+	defer e.replacingWitness.Unlock()
+	if e.witness == nil { // its replacement has failed
+		return nil
+	}
+	return e.witness.sync()
 }
 
 // readWitness sets e.format. It rejects a format that this program does not know (ST-09).
@@ -70,7 +113,7 @@ func (e *engine) createWitness() error {
 func (e *engine) openWitness() error {
 	f, err := e.FS.OpenReadWrite(e.witnessFile(), vfs.WriteCategoryUnspecified)
 	if err == nil {
-		e.witness = &witness{f}
+		e.witness = &witness{File: f}
 	}
 	return err
 }

@@ -27,6 +27,20 @@ func (o *Overlay) Drain() <-chan struct{} {
 // Draining reports whether a drain is in flight.
 func (o *Overlay) Draining() bool { return o.draining.Load() }
 
+// Undrained returns about the size of the writes that the tables lack, or 0 if there are none.
+func (o *Overlay) Undrained() (bytes int) {
+	o.writing.Lock()
+	defer o.writing.Unlock()
+	now := o.generations.Load()
+	if now.active.present.writes > 0 {
+		bytes += now.active.memory()
+	}
+	if now.frozen.writes > 0 {
+		bytes += now.frozen.generation.memory()
+	}
+	return bytes
+}
+
 func (o *Overlay) check(err error) {
 	if err != nil {
 		o.options.Fail(err)

@@ -48,7 +48,7 @@ func (w *logWriter) append(number uint64, write []byte, sync bool) error {
 		}
 	}
 	w.last = number
-	w.buffer = record{number, w.synced, write}.appendHeader(w.buffer, w.current.salt)
+	w.buffer = record{number: number, synced: w.synced, write: write}.appendHeader(w.buffer, w.current.salt)
 	for len(w.buffer)+len(write) >= bufferBytes {
 		fits := max(bufferBytes-len(w.buffer), 0)
 		w.buffer, write = append(w.buffer, write[:fits]...), write[fits:]

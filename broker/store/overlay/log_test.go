@@ -112,3 +112,34 @@ func TestLogLayoutIsPinned(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+// The last record is cut at each byte, with and without zeros after it, or has a wrong bit.
+func TestTornRecordIsReported(t *testing.T) {
+	s := newSite(t)
+	s.write(true, set(1, 5))
+	begin := len(s.logContent())
+	s.write(true, set(2, 5))
+	whole, name := s.logContent(), s.overlay.log.current.String()
+	expect := func(content []byte, torn string) {
+		t.Helper()
+		if _, found := s.openWith(content); found.Torn != torn {
+			t.Fatalf("%x: %+v", content, found)
+		}
+	}
+	padded := func(content []byte) []byte { return append(bytes.Clone(content), make([]byte, 100)...) }
+	expect(padded(whole), "")
+	expect(padded(whole[:begin]), "")
+	for at := begin; at < len(whole); at++ {
+		flipped := bytes.Clone(whole)
+		flipped[at] ^= 1
+		expect(flipped, name)
+		if len(bytes.Trim(whole[begin:at], "\x00")) > 0 {
+			expect(whole[:at], name)
+		}
+		if at > begin && whole[at-1] != 0 && whole[at] != 0 {
+			expect(padded(whole[:at]), name)
+		}
+	}
+	s.last = 2 // the tables have the write, so nothing is discarded
+	expect(whole[:len(whole)-1], "")
+}

@@ -42,6 +42,7 @@ func parseName(name string) (n logName, ok bool) {
 type record struct {
 	number, synced uint64
 	write          []byte
+	end            int // the offset after it, in a file that is read
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -71,16 +72,34 @@ func parseRecord(data []byte) (r record, intact bool) {
 func records(content []byte, salt uint64) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		mark := binary.BigEndian.AppendUint64(nil, salt)
+		size := len(content)
 		for at := bytes.Index(content, mark); at >= 0; at = bytes.Index(content, mark) {
 			r, intact := parseRecord(content[at:])
 			if !intact {
 				content = content[at+1:]
 				continue
 			}
+			content = content[at+headerBytes+len(r.write):]
+			r.end = size - len(content)
 			if !yield(r) {
 				return
 			}
-			content = content[at+headerBytes+len(r.write):]
 		}
 	}
+}
+
+// hasTraceOfRecord reports whether the bytes after a record contain another, or a part of one. Only the salt tells that
+// from the file's earlier use, so a record that has lost most of its salt leaves no trace.
+func hasTraceOfRecord(rest []byte, salt uint64) bool {
+	mark := binary.BigEndian.AppendUint64(nil, salt)
+	if unpadded := bytes.TrimRight(rest, "\x00"); len(unpadded) > 0 && bytes.HasPrefix(mark, unpadded) {
+		return true
+	}
+	equal := 0
+	for i := range min(len(mark), len(rest)) {
+		if rest[i] == mark[i] {
+			equal++
+		}
+	}
+	return equal > len(mark)/2 || bytes.Contains(rest, mark)
 }

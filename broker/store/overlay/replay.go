@@ -18,6 +18,7 @@ import (
 type Recovery struct {
 	Last   uint64 // the last write up to which none is missing
 	Synced uint64 // the last write that the log shows to have been durable
+	Torn   string // the path of the log that has a part of a later write, if any
 }
 
 // replay passes on the consecutive writes after a number. It reads on after the first missing one, because a later
@@ -35,17 +36,27 @@ func replay(fs vfs.FS, dir string, after uint64, add func(number uint64, write [
 		if i+1 < len(names) && names[i+1].first <= after+1 { // it is drained
 			continue
 		}
-		content, err := readLog(fs, fs.PathJoin(dir, name.String()), false)
+		path := fs.PathJoin(dir, name.String())
+		content, err := readLog(fs, path, false)
 		if err != nil {
 			return found, err
 		}
 		found.Synced = max(found.Synced, name.first-1)
+		last, end := name.first-1, 0 // the file's last write up to Last, and where its record ends
 		for r := range records(content, name.salt) {
 			found.Synced = max(found.Synced, r.synced)
 			if r.number == found.Last+1 {
 				found.Last++
 				add(r.number, r.write)
 			}
+			if r.number <= found.Last {
+				last, end = r.number, r.end
+			} else {
+				found.Torn = path
+			}
+		}
+		if last == found.Last && hasTraceOfRecord(content[end:], name.salt) {
+			found.Torn = path
 		}
 	}
 	return found, nil
