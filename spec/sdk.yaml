@@ -41,6 +41,7 @@ defaults:
   lost_margin_fraction: {value: 10, unit: parts of the ttl, clause: L-95}
   lost_margin_min: {value: 250, unit: ms, clause: L-95}
   lost_margin_max: {value: 5000, unit: ms, clause: L-95}
+  drain_holder_factor: {value: 4, unit: times the close timeout, clause: L-108}   # how long a drain without a time limit waits for holders
   reconnect_backoff: {first: 250, cap: 5000, factor: 2, unit: ms, jitter: equal, reset_after_ms: 30000}
   retry_backoff: {first: 100, cap: 1000, factor: 2, unit: ms, jitter: equal, attempts: 3}
   reconcile_min: {bound: obs_reconcile_min_ms}

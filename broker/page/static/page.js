@@ -1538,7 +1538,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xfca4a66408653e44n;
+var specFingerprint = 0x1e9f2fa095ab2185n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1559,6 +1559,7 @@ var renewJitter = 0.1;
 var lostMarginFraction = 10;
 var lostMarginMinMs = 250;
 var lostMarginMaxMs = 5e3;
+var drainHolderFactor = 4;
 var reconnectBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
 var reconnectBackoffResetMs = 3e4;
 var retryBackoff = { firstMs: 100, capMs: 1e3, factor: 2 };
@@ -5659,7 +5660,8 @@ function drainHolders(engine, closed, signal) {
   if (ended === void 0) return void 0;
   if (signal !== void 0) return orAbort(ended, signal).catch(() => {
   });
-  return atMost(engine.clock, patienceMs(engine), ended).then(() => leases.holders.releaseOverdue(closed));
+  const mostMs = engine.limits.closeTimeoutMs * drainHolderFactor;
+  return atMost(engine.clock, mostMs, ended).then(() => leases.holders.releaseOverdue(closed));
 }
 function patienceMs({ limits: limits2 }) {
   return limits2.closeTimeoutMs / 2;
@@ -6669,7 +6671,7 @@ var Client = class {
    * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
    * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
    * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
-   * up. Without a signal, the functions of `lease.run` get half of the close timeout.
+   * up. Without a signal, the functions of `lease.run` get four times the close timeout.
    */
   async drain(options = {}) {
     await drain(this.engine, signalOf(options, this.engine));

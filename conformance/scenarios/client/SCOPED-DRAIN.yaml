@@ -33,14 +33,15 @@ steps:
   - join: draining
   - count: {link: c1, dir: up, message: lease.release, where: {route: $R/leader}, is: 1}
   - {broker_holds: b1, is: []}
-  # A drain without a time limit gives a body that does not return the time of a close.
+  # A drain without a time limit gives a body that does not return four times the close timeout.
   - connect: c2
-  - {start: lease.run, on: c2, as: stuck, args: {route: $R/stuck, ttl_ms: 60000}, call: stuckRun}
+  - {start: lease.run, on: c2, as: stuck, args: {route: $R/stuck, ttl_ms: 120000}, call: stuckRun}
   - event: {of: stuck, ev: lease.body}
   - {start: client.drain, on: c2, call: stuckDrain}
   - event: {of: stuck, ev: lease.lost, where: $closed}
+  - repeat: {times: 19, steps: [{advance: {s: 1, first: driver}}]}
   - count: {link: c2, dir: up, message: lease.release, is: 0}
-  - advance: {ms: $bound.sdk_close_timeout_ms, first: driver}
+  - advance: {s: 1, first: driver}
   - join: stuckDrain
   - count: {link: c2, dir: up, message: lease.release, is: 1}
   - {do: lease.finish, of: stuck}

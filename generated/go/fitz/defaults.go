@@ -39,6 +39,7 @@ const (
 	DefaultLostMarginFraction        = 10                      // parts of the ttl, L-95
 	DefaultLostMarginMin             = 250 * time.Millisecond  // L-95
 	DefaultLostMarginMax             = 5000 * time.Millisecond // L-95
+	DefaultDrainHolderFactor         = 4                       // times the close timeout, L-108
 	DefaultReconcileMin              = bounds.ObsReconcileMinMs * time.Millisecond
 	DefaultReconcileMax              = bounds.ObsReconcileMaxMs * time.Millisecond
 	DefaultReconcileJitter           = 0.2                     // part, OB-41

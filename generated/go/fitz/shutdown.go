@@ -5,6 +5,7 @@ package fitz
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -49,7 +50,7 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 // Stats counts the messages that outboxes have abandoned.
 //
 // The work under a lease or a held key is the function of LeaseClient.Run, or what uses a handle's Context. It can still
-// use the client, and has until the deadline of ctx to end, or a quarter of the close timeout if ctx has none. Work that
+// use the client, and has until the deadline of ctx to end, or four times the close timeout if ctx has none. Work that
 // calls Drain with its own context is not waited for.
 func (c *Client) Drain(ctx context.Context) error {
 	c.holders().exemptCaller(ctx)
@@ -89,8 +90,9 @@ func (c *Client) Drain(ctx context.Context) error {
 func (c *Client) drainHolders(ctx context.Context) {
 	holders, patience := c.holders(), ctx
 	if _, limited := ctx.Deadline(); !limited {
+		const longest = math.MaxInt64 / 2 / sdk.DefaultDrainHolderFactor // so that the deadline cannot overflow
 		var cancel context.CancelFunc
-		patience, cancel = withTimeout(ctx, c.clock, c.options.limits.CloseTimeout/4, errLate)
+		patience, cancel = withTimeout(ctx, c.clock, min(c.options.limits.CloseTimeout, longest)*sdk.DefaultDrainHolderFactor, errLate)
 		defer cancel()
 	}
 	holders.stop()

@@ -179,7 +179,7 @@ export class Client implements AsyncDisposable {
    * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
    * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
    * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
-   * up. Without a signal, the functions of `lease.run` get half of the close timeout.
+   * up. Without a signal, the functions of `lease.run` get four times the close timeout.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     await drain(this.engine, signalOf(options, this.engine));

@@ -7,6 +7,7 @@ import type { FitzError } from './base/error.js';
 import { failure } from './base/failures.js';
 import type { Engine } from './core/engine.js';
 import type { Session } from './core/session.js';
+import { drainHolderFactor } from './gen/defaults.js';
 import { Capability } from './gen/session.js';
 import type { Claims } from './kv/claims.js';
 import type { Held } from './lease/handle.js';
@@ -57,8 +58,8 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
 }
 
 /**
- * Cancels the functions that hold leases, and waits for them until the signal aborts. Without a signal they get the time
- * that a close gives them, so that one which ignores its cancellation cannot hold the drain up forever (L-108).
+ * Cancels the functions that hold leases, and waits for them until the signal aborts. Without a signal their time is
+ * limited too, so that one which ignores its cancellation cannot hold the drain up forever (L-108).
  */
 function drainHolders(
   engine: Engine,
@@ -70,7 +71,8 @@ function drainHolders(
   const ended = leases.holders.ended();
   if (ended === undefined) return undefined;
   if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
-  return atMost(engine.clock, patienceMs(engine), ended).then(() => leases.holders.releaseOverdue(closed));
+  const mostMs = engine.limits.closeTimeoutMs * drainHolderFactor;
+  return atMost(engine.clock, mostMs, ended).then(() => leases.holders.releaseOverdue(closed));
 }
 
 /** Returns how long a close waits for handlers, for lease holders, and for a broker that does not answer. */

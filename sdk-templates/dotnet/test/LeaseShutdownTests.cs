@@ -170,7 +170,7 @@ public sealed class LeaseShutdownTests : IAsyncLifetime
         Leader leader = await Leader.StartAsync(_client);
         Task ended = ShutDownAsync(_client, how);
         await leader.CancelledAsync();
-        _time.Advance(CloseWait - TimeSpan.FromMilliseconds(1));
+        _time.Advance((how == "drain" ? TimeSpan.FromSeconds(20) : CloseWait) - TimeSpan.FromMilliseconds(1));
         Assert.Equal(1, _client.GetStats().Leases);
         _time.Advance(TimeSpan.FromMilliseconds(1));
         await ended.WaitAsync(Patience);

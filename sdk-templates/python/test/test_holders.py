@@ -117,13 +117,13 @@ async def test_a_shutdown_renews_until_the_block_has_ended(
 async def test_a_block_that_does_not_end_is_released_with_a_warning(
     broker: dict[str, str], kind: str, shutdown: Any, caplog: pytest.LogCaptureFixture
 ) -> None:
-    async with clients(broker) as (client, faults, other):
+    async with clients(broker, close_timeout=1) as (client, faults, other):
         leader = Leader(client, kind)
         leading, closing = await leader.start(), asyncio.create_task(shutdown(client))
         await leader.cleaning.wait()
-        faults.clock.advance(CLEANUP - 0.01)
+        faults.clock.advance((4 if shutdown is Client.drain else 0.25) - 0.125)
         assert await releases(faults) == 0
-        faults.clock.advance(0.01)
+        faults.clock.advance(0.125)
         assert await releases(faults) == 1
         await closing
         [warning] = overdue(caplog)

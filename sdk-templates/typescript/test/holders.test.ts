@@ -66,11 +66,11 @@ for (const way of ['close', 'drain'] as const) {
   });
 
   test(`${way} releases the lease of a function that does not return, with a warning`, async (t) => {
-    const { client, clock, warnings } = await service(t);
+    const { client, clock, warnings } = await service(t, 1000);
     const leader = await lead(client);
     const ended = client[way]();
     await leader.told;
-    await clock.pass(patienceMs - 1);
+    await clock.pass((way === 'drain' ? 4000 : 500) - 1);
     assert(await isHeld(leader.route));
     await clock.pass(1);
     await ended;

@@ -278,7 +278,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     /// <remarks>
     /// A cancelled function of <c>Lease.RunAsync</c> keeps its lease and can use the client until it returns, or until
-    /// the caller cancels. With a token that cannot be cancelled, it has a quarter of the close timeout.
+    /// the caller cancels. With a token that cannot be cancelled, it has four times the close timeout.
     /// </remarks>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));

@@ -99,12 +99,13 @@ internal sealed class Shutdown(Engine engine)
 
     /// <summary>
     /// Cancels the functions that hold leases, and waits for them while they can use the client. The caller's token is
-    /// the time limit, after which the close takes over. Without one they get the time that a close gives (L-108).
+    /// the time limit, after which the close takes over. Without one they get a multiple of the close timeout (L-108).
     /// </summary>
     private async Task StopLeaseHoldersAsync(CancellationToken cancellationToken)
     {
         _leases.Scopes.Cancel();
-        await _leases.Scopes.WaitAsync(cancellationToken.CanBeCanceled ? null : Patience, cancellationToken).Quietly();
+        TimeSpan most = Units.Min(engine.Options.CloseTimeout, Clock.Longest) * Defaults.DrainHolderFactor;
+        await _leases.Scopes.WaitAsync(cancellationToken.CanBeCanceled ? null : most, cancellationToken).Quietly();
     }
 
     /// <summary>Releases every lease and held key, and ends everything.</summary>

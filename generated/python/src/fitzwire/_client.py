@@ -210,9 +210,10 @@ class Client(GeneratedDomains):
         """Closes the client in order.
 
         Its workers and consumers are drained. Then the `async with` blocks of leases and held keys end as in `aclose`,
-        except that they can still use the client. Then its outboxes are drained, and nothing new begins, which fails
-        with `conn.closed`; what is running is waited for, transactions and transfers too, but no acquire in line and no
-        receive or follower that waits. When the call is cancelled, what is still running is given up.
+        except that they can still use the client, and have four times the close timeout. Then its outboxes are
+        drained, and nothing new begins, which fails with `conn.closed`; what is running is waited for, transactions and
+        transfers too, but no acquire in line and no receive or follower that waits. When the call is cancelled, what is
+        still running is given up.
         """
         await _shutdown.drain(self._engine)
 

@@ -12,6 +12,7 @@ from ._base.failures import failure
 from ._core.engine import Engine
 from ._core.holders import Holders
 from ._core.session import Session
+from ._gen.defaults import DRAIN_HOLDER_FACTOR
 from ._kv.held import Holds
 from ._lease.handle import Leases
 from ._lease.observer import Observers
@@ -69,7 +70,7 @@ async def finish_work(engine: Engine, limited: bool) -> None:
     for drained in serving:  # first: handlers may need the client, and the leases
         await first(engine.clock, None, drained, engine.life)
     holders.dismiss_others(closed)  # next: a leader's last write may need the client, and an outbox
-    await holders.wait(None if limited else engine.clock.now() + cleanup_time(engine))
+    await holders.wait(None if limited else engine.clock.now() + engine.close_timeout * DRAIN_HOLDER_FACTOR)
     if engine.closed is None:  # or a close has taken over, with its own deadline
         holders.release_overdue(closed)
     outboxes.sealed = closed

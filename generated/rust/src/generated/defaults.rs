@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.5.0";
-pub const SPEC_FINGERPRINT: u64 = 0xfca4a66408653e44;
+pub const SPEC_FINGERPRINT: u64 = 0x1e9f2fa095ab2185;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -41,6 +41,7 @@ pub const RENEW_JITTER: f64 = 0.1; // L-96
 pub const LOST_MARGIN_FRACTION: u32 = 10; // L-95
 pub const LOST_MARGIN_MIN: Duration = Duration::from_millis(250); // L-95
 pub const LOST_MARGIN_MAX: Duration = Duration::from_millis(5000); // L-95
+pub const DRAIN_HOLDER_FACTOR: u32 = 4; // L-108
 pub const RECONNECT_BACKOFF: Backoff = Backoff { first: Duration::from_millis(250), cap: Duration::from_millis(5000), factor: 2 };
 pub const RECONNECT_BACKOFF_RESET: Duration = Duration::from_millis(30000);
 pub const RETRY_BACKOFF: Backoff = Backoff { first: Duration::from_millis(100), cap: Duration::from_millis(1000), factor: 2 };

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0xfca4a66408653e44n;
+export const specFingerprint = 0x1e9f2fa095ab2185n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -38,6 +38,7 @@ export const renewJitter = 0.1; // L-96
 export const lostMarginFraction = 10; // L-95
 export const lostMarginMinMs = 250; // L-95
 export const lostMarginMaxMs = 5000; // L-95
+export const drainHolderFactor = 4; // L-108
 export const reconnectBackoff: Backoff = { firstMs: 250, capMs: 5000, factor: 2 };
 export const reconnectBackoffResetMs = 30000;
 export const retryBackoff: Backoff = { firstMs: 100, capMs: 1000, factor: 2 };

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xfca4a66408653e44;
+    public const ulong SpecFingerprint = 0x1e9f2fa095ab2185;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -45,6 +45,7 @@ internal static class Defaults
     public const int LostMarginFraction = 10; // L-95
     public static readonly TimeSpan LostMarginMin = TimeSpan.FromMilliseconds(250); // L-95
     public static readonly TimeSpan LostMarginMax = TimeSpan.FromMilliseconds(5000); // L-95
+    public const int DrainHolderFactor = 4; // L-108
     public static readonly Backoff ReconnectBackoff =
         new(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(5000), 2);
     public static readonly TimeSpan ReconnectBackoffReset = TimeSpan.FromMilliseconds(30000);

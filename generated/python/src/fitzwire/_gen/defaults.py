@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0xFCA4A66408653E44
+SPEC_FINGERPRINT: Final = 0x1E9F2FA095AB2185
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -42,6 +42,7 @@ RENEW_JITTER: Final = 0.1  # L-96
 LOST_MARGIN_FRACTION: Final = 10  # L-95
 LOST_MARGIN_MIN: Final = 0.25  # L-95
 LOST_MARGIN_MAX: Final = 5.0  # L-95
+DRAIN_HOLDER_FACTOR: Final = 4  # L-108
 RECONNECT_BACKOFF: Final = Backoff(first=0.25, cap=5.0, factor=2)
 RECONNECT_BACKOFF_RESET: Final = 30.0
 RETRY_BACKOFF: Final = Backoff(first=0.1, cap=1.0, factor=2)
