@@ -34,9 +34,10 @@ var shownStates = [backlog.States]string{
 
 // shown returns how many jobs are listed in a state, or for the empty string in any.
 func shown(q *backlog.Queue, state string) (n uint64) {
+	counts := q.Shown()
 	for s, name := range shownStates {
 		if name != "" && (state == "" || name == state) {
-			n += q.Count(backlog.State(s))
+			n += counts[s]
 		}
 	}
 	return n
@@ -47,11 +48,15 @@ type glimpse struct {
 	snapshot
 	family *family
 	item   adminapi.QueueMessage
+	dying  bool // an operator's reason may have replaced its last error, and is not durable yet
 }
 
 // complete reads the rest of the item, without the lock. A job that was removed meanwhile is not listed.
 func (g *glimpse) complete(maxBytes int) (_ content, listed bool) {
 	c, found, err := g.read(g.family, false)
+	if g.dying && g.details.ReasonBytes > 0 && g.family.Store.Flush() != nil {
+		c.reason = "" // this lifetime has ended, and the reason may be lost
+	}
 	g.item.Body, g.item.Headers, g.item.LastError = domain.Excerpt(c.body, maxBytes), c.adminHeaders(), c.reason
 	g.item.AttachmentSize = c.files.Attachment.Size
 	if err != nil {
@@ -83,7 +88,7 @@ func (d *Domain) Messages(
 		}
 		table.Ascend(after+1, func(id uint64, j *backlog.Job) bool {
 			after = id
-			if name := shownStates[j.State()]; name != "" && (state == "" || name == state) {
+			if name := shownStates[j.Shown().State()]; name != "" && (state == "" || name == state) {
 				slice = append(slice, glimpseOf(f, j))
 			}
 			seen++
@@ -95,7 +100,8 @@ func (d *Domain) Messages(
 	})
 }
 
-func glimpseOf(f *family, j *backlog.Job) glimpse {
+func glimpseOf(f *family, job *backlog.Job) glimpse {
+	j := job.Shown()
 	item := adminapi.QueueMessage{
 		ID: strconv.FormatUint(j.ID, 10), State: shownStates[j.State()], Attempts: j.Attempts,
 		SentAt: domain.FormatMs(j.SentMs()), Size: j.BodySize(),
@@ -110,7 +116,7 @@ func glimpseOf(f *family, j *backlog.Job) glimpse {
 	if w := f.workers.Workers()[j.Holder()]; w != nil && item.State == adminapi.QueueMessageStateReserved {
 		item.Session = fmt.Sprintf("%016x", w.Session.Incarnation())
 	}
-	return glimpse{snapshot{j, j.Details}, f, item}
+	return glimpse{snapshot{job, job.Details}, f, item, job.Burying()}
 }
 
 // shownPriority returns the empty string for the default.
@@ -204,12 +210,12 @@ func (d *Domain) Job(number uint32, r pattern.Route, id uint64) (adminapi.QueueJ
 	if err := d.Available(store.Reading); err != nil {
 		return adminapi.QueueJob{}, err
 	}
-	f, removed := d.Mailbox(number).Family, false
+	f, removed, dying := d.Mailbox(number).Family, false, false
 	f.Do(func() {
 		j := f.jobs.Find(r, id)
-		removed = j != nil && j.Erased()
+		removed, dying = j != nil && j.Erased(), j != nil && j.Burying()
 	})
-	if removed {
+	if removed || dying {
 		if err := d.Store.Flush(); err != nil {
 			return adminapi.QueueJob{}, err
 		}

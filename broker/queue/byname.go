@@ -42,7 +42,7 @@ func (d *Domain) GetUnique(s peer.Session, call peer.Call, r pattern.Route, req 
 			whole, err := f.stored.WithLastError(found)
 			answerRecord(f, s, call, whole, err)
 		}
-		if q := f.jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0) { // ST-04
+		if q := f.jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s)) { // ST-04
 			f.AfterFlush(s, call, answer)
 		} else {
 			f.Then(func() { answer(call) })

@@ -189,7 +189,7 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		answer := func(call peer.Call) { s.Reply(call, domain.Encode(info(f, path, s))) }
-		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && q.Changing() {
+		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && (q.Changing() || q.Steered()) {
 			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
 		} else {
 			answer(call)
@@ -203,9 +203,10 @@ func info(f *family, path string, s peer.Session) *wire.QueueInfoReply {
 	if q == nil {
 		return &wire.QueueInfoReply{Finished: f.records.Count(path)}
 	}
+	n := q.Shown()
 	reply := &wire.QueueInfoReply{
-		Ready: q.Count(backlog.Ready), Delayed: q.Count(backlog.Delayed), Blocked: q.Stats().Jobs.Blocked(),
-		Running: q.Count(backlog.Reserved) + q.Count(backlog.Settling), Dead: q.Count(backlog.Dead),
+		Ready: n[backlog.Ready], Delayed: n[backlog.Delayed], Blocked: n.Blocked(),
+		Running: n[backlog.Reserved] + n[backlog.Settling], Dead: n[backlog.Dead],
 		Finished: f.records.Count(path), Groups: q.Groups(), Gate: q.Gate(), Policy: q.Policy().QueuePolicy,
 	}
 	for g := range q.HeldGroups {
@@ -221,8 +222,8 @@ func info(f *family, path string, s peer.Session) *wire.QueueInfoReply {
 		addSteeringPolicy(reply, q.Policy())
 		addStopped(reply, q)
 	}
-	if n := q.Count(backlog.Suspended); n > 0 && s.Wants(wire.CapFlows) {
-		reply.Suspended, reply.HasSuspended = n, true
+	if n[backlog.Suspended] > 0 && s.Wants(wire.CapFlows) {
+		reply.Suspended, reply.HasSuspended = n[backlog.Suspended], true
 	}
 	return reply
 }

@@ -37,6 +37,7 @@ type family struct {
 	secret      [sha256.Size]byte    // from which tokens are drawn
 	keeping     map[*backlog.Job]int // KEEP requests whose write is not durable yet
 	configuring int                  // changes of policies that are not durable yet
+	steering    map[uint64]int       // likewise the changes of waiting jobs, by session
 	draining    bool                 // see DrainFamily
 	loading     bool                 // it has only some of its rows
 	choreSlices int                  // that are not done yet
@@ -47,6 +48,7 @@ type family struct {
 // Init is part of domain.Initialized.
 func (f *family) Init() {
 	f.attempts.family, f.stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
+	f.steering = map[uint64]int{}
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.workers = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
@@ -80,7 +82,7 @@ func (f *family) announce() {
 	}
 	f.jobs.TakeReadied(func(q *backlog.Queue) {
 		f.workers.Serve(q)
-		if n := &q.Stats().Jobs; n[backlog.Ready] > 0 && q.Open() {
+		if n := q.Shown(); n[backlog.Ready] > 0 && q.Open() {
 			f.Notify(q.Route, func() domain.Message {
 				return &wire.QueueNotify{
 					ConcreteRoute: q.Route.Text(), Ready: n[backlog.Ready],
@@ -157,6 +159,13 @@ func (f *family) notFound(s peer.Session, call peer.Call, beingRemoved bool) {
 	} else {
 		f.ReplyError(s, call, wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 	}
+}
+
+// notWaiting answers 4013. If steering may be the cause, it waits until that is durable (ST-04).
+func (f *family) notWaiting(s peer.Session, call peer.Call, j *backlog.Job, text string) {
+	whenDurable(f, s, call, j.Steered(), func(call peer.Call) {
+		f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, text)
+	})
 }
 
 // submitBuffered submits a batch that nobody waits for, and that a crash may forget.

@@ -118,6 +118,7 @@ func answerWithValue(f *family, s peer.Session, call peer.Call, step *flow.Step,
 
 // recordOf returns a job as GET reports it, with its place in a flow.
 func recordOf(f *family, j *backlog.Job) *rows.Record {
+	j = j.Shown()
 	r := j.Record()
 	r.Depth, r.HasDepth = uint32(j.Depth()), j.Depth() > 0
 	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""

@@ -46,7 +46,7 @@ func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64, 
 				f.Then(func() { s.Resume(func() { answer(request.Call) }) })
 			}
 		})
-	case recent != nil, j != nil && (j.Erased() || j.State() == backlog.Settling):
+	case recent != nil, j != nil && (j.Erased() || j.State() == backlog.Settling || f.isSteering(s)):
 		f.AfterFlush(s, call, answer)
 	default:
 		f.Then(func() { answer(call) })
@@ -178,4 +178,12 @@ func (w *waiter) answer(r *rows.Record) {
 }
 
 // Expire is part of timer.Task.
-func (w *waiter) Expire() { w.answer(recordOf(w.all.family, w.job)) }
+func (w *waiter) Expire() {
+	f, j := w.all.family, w.job
+	if j.Burying() { // its last error is being replaced, so the answer waits for the fsync
+		w.drop()
+		get(f, w.session, w.call, j.Queue.Route, j.ID, nil)
+		return
+	}
+	w.answer(recordOf(f, j))
+}

@@ -114,10 +114,10 @@ func (h holders) describe(f *family, q *backlog.Queue) (item adminapi.Queue, wal
 	}
 	f.workers.ParkedFor(q.Route, count)
 	walked += f.workers.BusyFor(q.Route, func(w *matching.Worker) { workers[w] = true })
-	stats, p := q.Stats(), q.Policy()
+	stats, p, n := q.Stats(), q.Policy(), q.Shown()
 	item = adminapi.Queue{
-		Route: q.Route.Text(), Ready: q.Count(backlog.Ready), Delayed: q.Count(backlog.Delayed), Dead: q.Count(backlog.Dead),
-		Blocked: stats.Jobs.Blocked(), Reserved: stats.Jobs.Inflight(), Sent: stats.Sent, Removed: stats.Removed,
+		Route: q.Route.Text(), Ready: n[backlog.Ready], Delayed: n[backlog.Delayed], Dead: n[backlog.Dead],
+		Blocked: n.Blocked(), Reserved: n.Inflight(), Sent: stats.Sent, Removed: stats.Removed,
 		Failing: q.Failing(), Groups: q.Groups(), Consumers: uint64(len(workers)), OldestSeconds: oldestAge(q, f.Clock.Wall()).Seconds(),
 	}
 	item.Policy = adminapi.QueuePolicy{

@@ -113,8 +113,14 @@ func (d *Domain) changeFor(s peer.Session, call peer.Call, r pattern.Route, o op
 	}
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		request := f.Hold(s, call)
-		(&walk{operation: o, path: r.Clone().Path()}).run(f, 0, func(count uint64) { answerPurge(f, request, count, nil) })
+		request, end := f.Hold(s, call), func() {}
+		if o.steers() {
+			end = f.beginSteering(s)
+		}
+		(&walk{operation: o, path: r.Clone().Path()}).run(f, 0, func(count uint64) {
+			end()
+			answerPurge(f, request, count, nil)
+		})
 	})
 }
 
@@ -244,7 +250,7 @@ func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
 		w.survey(slice, more)
 		return changed, true
 	case w.steers():
-		steerSlice(f, slice, w.to)
+		steerSlice(f, q, slice, w.to)
 	case w.to == backlog.Ready:
 		chosen := len(slice)
 		slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return staysDead(f, j) })

@@ -42,7 +42,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, view wire
 				s.Reply(call, reply)
 			}
 		}
-		if q.Changing() || q.Count(backlog.Stub) > 0 { // they may be this session's (ST-04)
+		if q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s) { // they may be this session's (ST-04)
 			f.AfterFlush(s, call, answer)
 		} else {
 			f.Then(func() { answer(call) })
@@ -88,9 +88,10 @@ func pageOf(q *backlog.Queue, req *wire.QueuePeekRequest, withNames bool) (p pag
 		if req.HasGroup && j.Extras().Group != req.Group {
 			return true
 		}
-		if info := infoOf(j); j.State() != backlog.Storing && j.State() != backlog.Stub && (!req.HasState || info.State == req.State) {
+		shown := j.Shown()
+		if info := infoOf(shown); j.State() != backlog.Storing && j.State() != backlog.Stub && (!req.HasState || info.State == req.State) {
 			if withNames {
-				addNames(&info, j)
+				addNames(&info, shown)
 			}
 			p.items = append(p.items, pageItem{snapshot{j, j.Details}, info})
 		}

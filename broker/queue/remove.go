@@ -40,10 +40,10 @@ func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wir
 		case j == nil:
 		case j.State().Waits(), req.Force && j.State() != backlog.Dead, req.FreeSlot && j.Unattended():
 			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled, freeSlot: req.FreeSlot})
-		case j.State() == backlog.Dead:
-			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
+		case j.State() == backlog.Dead, j.Burying():
+			f.notWaiting(s, call, j, "the message is a dead letter")
 		default:
-			f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, "the message is reserved")
+			f.notWaiting(s, call, j, "the message is reserved")
 		}
 	})
 }

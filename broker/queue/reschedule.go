@@ -33,33 +33,51 @@ func (d *Domain) steer(
 	changes := &settlements{noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != ""}
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		var rejection *domain.Rejection
 		switch j := f.present(s, call, r, id); {
 		case j == nil:
-			return
 		case !d.CanSteer():
-			rejection = reject(wire.CodeQueueFull, TextCannotSteer)
+			f.ReplyError(s, call, wire.CodeQueueFull, TextCannotSteer)
 		case steerable(j, now):
-			rejection = change(f, changes, j)
-		case j.State() == backlog.Dead:
-			rejection = reject(wire.CodeQueueMessageNotWaiting, "the job is a dead letter")
+			var rejection *domain.Rejection
+			steering := j.Queue.Steer(func() { rejection = change(f, changes, j) })
+			if rejection != nil {
+				steering.Publish()
+				f.ReplyError(s, call, rejection.Code, rejection.Text)
+				return
+			}
+			request, end := f.Hold(s, call), f.beginSteering(s)
+			f.Submit(changes.batch, 0, func() {
+				end()
+				steering.Publish()
+				changes.publish(f)
+				request.Reply(domain.Success)
+			})
+			f.announce()
+		case j.State() == backlog.Dead, j.Burying():
+			f.notWaiting(s, call, j, "the job is a dead letter")
 		case j.State().Waits():
-			rejection = reject(wire.CodeQueueMessageNotWaiting, "the job has expired")
+			f.notWaiting(s, call, j, "the job has expired")
 		default:
-			rejection = reject(wire.CodeQueueMessageNotWaiting, "the job is running")
+			f.notWaiting(s, call, j, "the job is running")
 		}
-		if rejection != nil {
-			f.ReplyError(s, call, rejection.Code, rejection.Text)
-			return
-		}
-		request := f.Hold(s, call)
-		f.Submit(changes.batch, 0, func() {
-			changes.publish(f)
-			request.Reply(domain.Success)
-		})
-		f.announce()
 	})
 }
+
+// beginSteering makes the session's reads wait for the fsync until end is called. Other sessions see the jobs
+// as they were, but this one must see its own change (ST-04).
+func (f *family) beginSteering(s peer.Session) (end func()) {
+	session := s.Number()
+	f.steering[session]++
+	return func() {
+		f.steering[session]--
+		if f.steering[session] == 0 {
+			delete(f.steering, session)
+		}
+	}
+}
+
+// isSteering reports whether the session is between beginSteering and its end.
+func (f *family) isSteering(s peer.Session) bool { return f.steering[s.Number()] > 0 }
 
 // msUntil returns how far a Unix time of a request is ahead, or 0 if it has passed.
 func msUntil(c clock.Clock, unixMs uint64) int64 {
@@ -128,16 +146,21 @@ func (d *Domain) steering(to backlog.State, group string, test func(*backlog.Job
 func (o operation) steers() bool { return o.to == backlog.Delayed || o.to == backlog.Dead }
 
 // steerSlice applies such an operation.
-func steerSlice(f *family, slice []*backlog.Job, to backlog.State) {
+func steerSlice(f *family, q *backlog.Queue, slice []*backlog.Job, to backlog.State) {
 	changes := &settlements{noRoom: f.Store.Refusal(store.Adding) != ""}
-	for _, j := range slice {
-		if to == backlog.Dead {
-			changes.bury(f, j, "")
-		} else {
-			f.jobs.Reschedule(&changes.batch, j, 0)
+	steering := q.Steer(func() {
+		for _, j := range slice {
+			if to == backlog.Dead {
+				changes.bury(f, j, "")
+			} else {
+				f.jobs.Reschedule(&changes.batch, j, 0)
+			}
 		}
-	}
-	f.Submit(changes.batch, 0, func() { changes.publish(f) })
+	})
+	f.Submit(changes.batch, 0, func() {
+		steering.Publish()
+		changes.publish(f)
+	})
 	f.announce()
 }
 

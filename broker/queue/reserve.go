@@ -80,8 +80,8 @@ func grant(f *family, r *matching.Request, only *backlog.Queue, waited time.Dura
 	if len(taken) == 0 && !cutShort {
 		return false
 	}
-	if f.jobs.HasUrgent() {
-		deliverAfterTokens(f, r, taken, waited)
+	if f.jobs.HasUrgent() || slices.ContainsFunc(taken, func(x reservation) bool { return x.job.Queue.Steered() }) {
+		deliverOnceDurable(f, r, taken, waited)
 		return true
 	}
 	reply := func() { deliver(f, r, taken, waited) }
@@ -93,9 +93,10 @@ func grant(f *family, r *matching.Request, only *backlog.Queue, waited time.Dura
 	return true
 }
 
-// deliverAfterTokens delivers once the tokens of a slow rate are durable, so that no crash grants them
-// again. It leaves out the jobs whose reservations have ended meanwhile.
-func deliverAfterTokens(f *family, r *matching.Request, taken []reservation, waited time.Duration) {
+// deliverOnceDurable delivers after an fsync, so that no crash grants the tokens of a slow rate again,
+// or undoes the steering that has put these jobs first (ST-04). It leaves out the jobs whose reservations have
+// ended meanwhile.
+func deliverOnceDurable(f *family, r *matching.Request, taken []reservation, waited time.Duration) {
 	f.Submit(throttleRows(f, f.jobs.SaveUrgent), 0, func() {
 		standing := slices.DeleteFunc(taken, func(x reservation) bool { return !x.stands() })
 		f.Then(func() { r.Worker.Session.Resume(func() { deliver(f, r, standing, waited) }) })

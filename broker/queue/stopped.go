@@ -25,7 +25,7 @@ func (d *Domain) StoppedGroups(s peer.Session, call peer.Call, r pattern.Route, 
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		answer := func(call peer.Call) { s.Reply(call, domain.Encode(stoppedGroups(f.jobs.Queue(path)))) }
-		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && q.Changing() { // ST-04
+		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && (q.Changing() || q.Steered()) { // ST-04
 			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
 		} else {
 			answer(call)

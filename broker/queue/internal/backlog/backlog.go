@@ -69,6 +69,9 @@ type Backlog struct {
 	emptied   list.List // of the *Queue whose idle time has begun, the earliest first
 	vacating  *Job      // the job of DropReplaced, while that runs
 
+	steering *Steering // of Steer, while that runs
+	unsynced map[*Queue]*unsynced
+
 	holders     map[uint64]*Holder
 	progress    map[*Job]string // of reservations
 	runs        map[*Job]Run
@@ -86,6 +89,7 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 		Env: env, family: family, wheel: wheel, queues: domain.NewTable[*Queue](),
 		wildcards: map[pattern.Mask]*wildcard{}, holders: map[uint64]*Holder{},
 		progress: map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
+		unsynced: map[*Queue]*unsynced{},
 	}
 }
 

@@ -103,6 +103,9 @@ func (b *Backlog) move(j *Job, to State, d *rows.Details) {
 // changeState is move without the job's chains.
 func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	q, was, wasHeld := j.Queue, j.state, j.state.Held()
+	if len(b.unsynced) > 0 {
+		b.trackSteering(j, to)
+	}
 	b.wheel.Remove(j)
 	switch j.state {
 	case Ready:

@@ -9,8 +9,8 @@ import (
 )
 
 // This file changes the time and the priority of a job that waits and has not expired. Like a
-// policy, a change is in force at once, so that changes in flight build on each other. The step ends
-// with announce.
+// policy, a change is in force at once, so that changes in flight build on each other. The caller
+// wraps it in Steer, and the step ends with announce.
 
 // BackedOff reports whether the job has been due, and waits for a later time: after a failure, a snooze
 // or Reschedule.
@@ -42,6 +42,7 @@ func (b *Backlog) Reschedule(batch *store.Batch, j *Job, delay time.Duration) {
 
 // Retime replaces the delay with which an upcoming job was sent, and keeps its time of sending.
 func (b *Backlog) Retime(j *Job, delay time.Duration) {
+	b.remember(j)
 	q, c, sentMs := j.Queue, b.Env.Clock, j.SentMs()
 	d, x := *j.Details, *j.Extras()
 	dueMs := max(rows.DueMs(clock.Latest(c, c.Wall()), delay), sentMs+1) // a job without a delay is ordered by its id

@@ -67,7 +67,7 @@ func (n *Node) State() wire.QueueJobState {
 	case n.Job.State() == backlog.Storing:
 		return wire.QueueJobStateReady
 	}
-	return n.Job.Record().State
+	return n.Job.Shown().Record().State
 }
 
 // currentEnd returns how the job has ended. With neither row nor outcome it counts as cancelled, so only
