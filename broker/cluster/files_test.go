@@ -12,6 +12,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/cluster/link"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -336,6 +337,21 @@ func TestFollowersRemoveFilesWithoutAnOwner(t *testing.T) {
 			if !n.has(kept) || n.disk.shelf.Bytes() > block {
 				w.Errorf("%s has %d bytes in %v", n.name, n.disk.shelf.Bytes(), n.disk.shelf.names())
 			}
+		}
+	})
+}
+
+// An idle cluster appends nothing, so only the sweep syncs the delete that a node has applied.
+func TestNoCrashBringsBackTheOwnerOfARemovedFile(t *testing.T) {
+	inClusterWith(t, shortIdle, func(w *world) {
+		f := w.putFile("key", block)
+		pass(time.Second)
+		w.put("key", "")
+		for _, n := range w.running() {
+			w.await("the sweep", func() bool { return !n.has(f) })
+			w.must(store.NamedFiles(n.disk.survivor(0), func(filestore.Name, uint64) {
+				w.Errorf("after a power cut, a row of %s names the file", n.name)
+			}))
 		}
 	})
 }

@@ -101,6 +101,9 @@ func Init(e store.Engine) error { return replica.Init(e) }
 // its majority for good.
 func Recover(e store.Engine) error { return replica.Recover(e, time.Now()) }
 
+// Installing reports whether a stopped node's tables have only a part of a snapshot.
+func Installing(data store.Source) (bool, error) { return replica.Installing(data) }
+
 // Unapplied returns the changes to a table that a stopped node has only in its log.
 func Unapplied(from store.Source, table store.Table) (store.Batch, error) {
 	return replica.Unapplied(from, table)

@@ -17,6 +17,8 @@ type Replicator interface {
 	Fetch(ctx context.Context, name filestore.Name, number uint32) error
 	// Forget removes what this node has received of an unfinished file while it was a follower.
 	Forget(name filestore.Name)
+	// SyncApplied makes this node's rows as they are now survive a crash.
+	SyncApplied()
 }
 
 // Replication is the copying of one upload. One goroutine at a time uses it, and an error fails the upload.
@@ -63,7 +65,13 @@ func (s *Store) openFiles() error {
 	if err != nil {
 		return err
 	}
-	if missing := s.files.Missing(); len(missing) > 0 && s.replicator == nil {
+	missing, fetches := s.files.Missing(), s.replicator != nil
+	if len(missing) > 0 && !fetches { // fitzd check opens a node's directory without a replicator
+		if fetches, err = IsMember(s.engine); err != nil {
+			return err
+		}
+	}
+	if len(missing) > 0 && !fetches {
 		path := filestore.Redact(s.engine.Directory().Path(missing[0]))
 		_ = s.checked(&Corruption{File: path, What: "it is missing"}) // no request waits for it
 	}
@@ -79,7 +87,12 @@ func (s *Store) scanOwners(own func(filestore.Name, uint64)) error {
 	if err := NamedFiles(s.engine, own); err != nil {
 		return s.checked(err)
 	}
-	return s.Flush() // a crash must not bring back an owner that the scan found deleted
+	// A crash must not bring back an owner that the scan found deleted. In a cluster, Flush syncs only the log.
+	err := s.Flush()
+	if err == nil && s.replicator != nil {
+		s.replicator.SyncApplied()
+	}
+	return err
 }
 
 // fileFreed lets the next request see the space of a removed file.
@@ -136,7 +149,13 @@ func (t Tenant) ReadBlock(ctx context.Context, id [16]byte, number uint32, buffe
 }
 
 // CheckFiles checks that every reference has its owner, and reads every file that one names. The summary is empty without references.
+//
+// A cluster's node may have applied a row before it got the file (CL-15). That is an error, but no corruption.
 func (s *Store) CheckFiles() (summary string, err error) {
+	member, err := IsMember(s.engine)
+	if err != nil {
+		return "", err
+	}
 	checked, owners, bytes := map[filestore.Name]uint64{}, 0, uint64(0)
 	err = eachReference(s.source, func(key []byte, f Files) error {
 		if _, found, err := s.engine.Get(OwnerKey(key)); err != nil {
@@ -153,6 +172,9 @@ func (s *Store) CheckFiles() (summary string, err error) {
 			} else if known {
 				continue
 			}
+			if _, present := s.files.Size(name); !present && member {
+				continue
+			}
 			if err := s.files.Each(name, func(uint32, filestore.Block) error { return nil }); err != nil {
 				return asCorruption(err)
 			}
@@ -163,6 +185,10 @@ func (s *Store) CheckFiles() (summary string, err error) {
 	})
 	if err != nil || owners == 0 {
 		return "", err
+	}
+	if missing := s.files.Missing(); len(missing) > 0 && member {
+		return "", fmt.Errorf("this node lacks %d of its attachments, and the rest is intact; "+
+			"start it, and it fetches them from the other nodes", len(missing))
 	}
 	return fmt.Sprintf("attachments: %d files with %d bytes, %d owners", len(checked), bytes, owners), nil
 }

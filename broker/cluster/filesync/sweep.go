@@ -50,7 +50,11 @@ func (s *Sync) sweep() (tidy bool) {
 	unowned := s.unowned(s.Files.Names())
 	term, leader, _ := s.Cluster.Leader() // after the listing, so that no listed file is of a later term
 	for names := range slices.Chunk(unowned, askFiles) {
-		for _, name := range s.forgotten(term, leader, names) {
+		forgotten := s.forgotten(term, leader, names)
+		if len(forgotten) > 0 { // a crash must not bring back a row that names one of them
+			s.replica.SyncApplied()
+		}
+		for _, name := range forgotten {
 			s.abortIncoming(name)
 			if err := s.Files.Forget(name); err != nil {
 				s.Log.Error("an attachment cannot be removed", "error", err)

@@ -34,6 +34,9 @@ func (r replicator) Replicate(name filestore.Name) store.Replication {
 // Forget implements store.Replicator.
 func (r replicator) Forget(name filestore.Name) { r.abortIncoming(name) }
 
+// SyncApplied implements store.Replicator.
+func (r replicator) SyncApplied() { r.replica.SyncApplied() }
+
 // upload copies one file to the other members while a client writes it (CL-14). Each copy reads the
 // leader's file at its own pace, so a slow member costs no memory and delays no other.
 type upload struct {

@@ -118,10 +118,17 @@ func upgrade(e store.Engine) error {
 	return nil
 }
 
+// Installing reports whether a crash has interrupted the installation of a snapshot. The tables then have only a
+// part of its rows, until the node starts.
+func Installing(data store.Source) (bool, error) {
+	_, found, err := data.Get(installingKey)
+	return found, err
+}
+
 // finishInstallation completes a snapshot that a crash interrupted after its point of no return, and
 // discards one that it interrupted earlier.
 func finishInstallation(e store.Engine) error {
-	_, installing, err := e.Get(installingKey)
+	installing, err := Installing(e)
 	if err != nil {
 		return err
 	}
@@ -173,6 +180,7 @@ func (r *Replica) load() error {
 		return fmt.Errorf("the directory belongs to node %q, not %q", s.name, r.Name)
 	}
 	r.state = s
+	r.syncedApplied.Store(s.applied.index)
 	if r.members, err = readMembers(r.engine); err != nil {
 		return err
 	}

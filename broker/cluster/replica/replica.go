@@ -81,6 +81,8 @@ type Replica struct {
 
 	writingSince atomic.Int64 // clock.Instant; clock.Never between writes
 
+	syncedApplied atomic.Uint64 // an index up to which the applied entries are durable in the data
+
 	mu      sync.Mutex
 	changed sync.Cond // of the leadership, the applied term or the unwritten bytes
 	work    sync.Cond // for the writer

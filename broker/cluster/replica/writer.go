@@ -240,6 +240,9 @@ func (w *round) write() {
 		return
 	}
 	r.must(r.apply(append(w.data, append(w.own, w.state.op())), w.sync))
+	if w.sync {
+		r.syncedApplied.Store(w.state.applied.index)
+	}
 	r.Mirror.Apply(w.data)
 	w.own, w.data, w.sync = nil, nil, false
 }
@@ -251,6 +254,18 @@ func (r *Replica) apply(batches []store.Batch, sync bool) error {
 	r.writingSince.Store(int64(r.Clock.Now()))
 	defer r.writingSince.Store(int64(clock.Never))
 	return r.engine.Apply(batches, sync)
+}
+
+// SyncApplied makes the applied entries durable in the data. They are otherwise synced only with the next append,
+// which an idle cluster never makes, and a start applies them again.
+func (r *Replica) SyncApplied() {
+	r.mu.Lock()
+	applied := r.state.applied.index
+	r.mu.Unlock()
+	if applied > r.syncedApplied.Load() {
+		r.must(r.apply(nil, true))
+		r.syncedApplied.Store(applied) // a later index of the writer may be lost, which costs one fsync
+	}
 }
 
 // publish tells Raft and the lifetime what a round has written. Only now do acknowledgements and

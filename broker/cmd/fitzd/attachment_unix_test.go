@@ -89,4 +89,7 @@ func TestKilledBetweenUploadAndRead(t *testing.T) {
 	if code != program.ExitDone || !strings.Contains(losses, "its large body or attachment is corrupt") || !strings.Contains(losses, fileQueue) {
 		t.Errorf("fitzd salvage: exit %d\n%s%s", code, losses, stderr)
 	}
+	if strings.Contains(losses, "is intact") || !strings.HasSuffix(losses, "is usable, with the losses listed above\n") {
+		t.Errorf("fitzd salvage calls a copy with losses intact:\n%s", losses)
+	}
 }

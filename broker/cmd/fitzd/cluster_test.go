@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -13,6 +15,9 @@ import (
 
 	"github.com/fitzwire/fitz/broker/cluster/certs"
 	"github.com/fitzwire/fitz/broker/internal/program"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // expect runs fitzd and checks its exit status, and that it prints want. A failure must be one line.
@@ -61,6 +66,31 @@ func TestClusterIsFoundedOnce(t *testing.T) {
 	expect(t, program.ExitFailed, "already", "cluster", "init", dir)
 	expect(t, program.ExitConfig, "cluster", "--data-dir", dir, "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off")
 	expect(t, program.ExitDone, "is intact", "check", dir)
+}
+
+// A crash leaves a node in these states, from which its start recovers.
+func TestIncompleteNodeIsNeitherIntactNorCorrupt(t *testing.T) {
+	owner := store.KVPairs.Key(1, "r/a/k", []byte("key"))
+	reference := store.AppendNumbers(append([]byte{2}, bytes.Repeat([]byte{7}, 16)...), 5) // an attachment of 5 bytes
+	for want, rows := range map[string]store.Batch{
+		"lacks 1 of its attachments": {{Key: owner}, {Key: store.ReferenceKey(owner), Value: reference}},
+		"installed a snapshot":       {{Key: []byte{0, 'x'}}, {Key: store.ReferenceKey(owner), Value: reference}},
+	} {
+		limits := bounds.Default()
+		dir := disk.Options{Dir: filepath.Join(t.TempDir(), "data"), Limits: &limits, Fail: func(err error) { panic(err) }}
+		expect(t, program.ExitDone, "", "cluster", "init", dir.Dir)
+		engine, err := disk.Open(dir)
+		if err == nil {
+			err = errors.Join(engine.Apply([]store.Batch{rows}, true), engine.Close())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		code, _, stderr := command(t, "check", dir.Dir)
+		if code != program.ExitFailed || !strings.Contains(stderr, want) || strings.Contains(stderr, store.Remedy) {
+			t.Errorf("exit %d, want %q: %s", code, want, stderr)
+		}
+	}
 }
 
 func TestNodeChecksItsCertificateFirst(t *testing.T) {

@@ -3,6 +3,7 @@ package program
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/cluster"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
@@ -40,15 +42,29 @@ func onDisk(dir disk.Options) []broker.Option {
 
 // checkData is fitzd check.
 func checkData(c *config.Config, dir disk.Options, stdout io.Writer) error {
+	if err := summarize(c, dir, stdout); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(stdout, "%s is intact\n", dir.Dir)
+	return err
+}
+
+var errInstalling = errors.New("its checksums are right, but the node has stopped while it installed a snapshot; " +
+	"start it, which completes that, before you check its rows")
+
+// summarize checks every checksum and invariant of a directory, and prints what each domain has.
+func summarize(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	engine, err := disk.Check(dir)
 	if err != nil {
 		return err
 	}
+	if installing, err := cluster.Installing(engine); installing || err != nil {
+		return errors.Join(fmt.Errorf("%s: %w", dir.Dir, cmp.Or(err, errInstalling)), engine.Close())
+	}
 	if err := broker.CheckData(c, engine, stdout, broker.WithStorageFailure(dir.Fail)); err != nil {
 		return fmt.Errorf("%s: %w", dir.Dir, err)
 	}
-	_, err = fmt.Fprintf(stdout, "%s is intact\n", dir.Dir)
-	return err
+	return nil
 }
 
 // restore is fitzd restore.
@@ -104,5 +120,12 @@ func salvage(c *config.Config, dir disk.Options, stdout io.Writer) error {
 	if err = cmp.Or(err, out.Flush()); err != nil {
 		return fmt.Errorf("%s is not salvaged: %w", c.SalvageFrom, err)
 	}
-	return checkData(c, dir, stdout)
+	if losses == 0 {
+		return checkData(c, dir, stdout)
+	}
+	if err := summarize(c, dir, stdout); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(stdout, "%s is usable, with the losses listed above\n", dir.Dir)
+	return err
 }
