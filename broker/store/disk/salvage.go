@@ -54,9 +54,18 @@ type salvaging struct {
 	pile   *pile
 	files  *filestore.Store // of the source
 
-	holes []hole
-	// How far the tables have come: the last write, and the last sequence number.
-	lastWrite, lastSequence uint64
+	holes        []hole
+	claims       []claim
+	lastSequence uint64 // in the tables
+	unlisted     bool   // the list of files is lost, so the tables may have a part of a drain
+}
+
+// claim is a version of the tally in a table. It is the first change of a drain, and names that drain's last write.
+type claim struct{ last, sequence uint64 }
+
+// inHole reports whether the tables may have lost a change of a key.
+func (s *salvaging) inHole(key []byte) bool {
+	return slices.ContainsFunc(s.holes, func(h hole) bool { return h.mayHave(key) })
 }
 
 // hole is a range of keys in which a table may have had changes that cannot be read.
@@ -66,7 +75,7 @@ type hole struct {
 	mayHold   func(key []byte) bool // false only for a key that the table does not have
 }
 
-func (h hole) hides(key []byte, sequence uint64) bool { return sequence < h.sequence && h.mayHave(key) }
+func (h hole) hides(key []byte, r rank) bool { return r.below(tableRank(h.sequence)) && h.mayHave(key) }
 
 func (h hole) mayHave(key []byte) bool {
 	return bytes.Compare(h.low, key) <= 0 && bytes.Compare(key, h.high) <= 0 && h.mayHold(key)
@@ -141,7 +150,7 @@ func (s *salvaging) copyRows(to *engine) error {
 	tables := to.Formats.Tables(s.source.format)
 	var batch store.Batch
 	var size int
-	err := s.pile.each(func(key, value []byte, sequence uint64) error {
+	err := s.pile.each(func(key, value []byte, r rank) error {
 		if bytes.Equal(key, store.MemberKey()) {
 			s.Lost("the cluster's log, with any acknowledged change that this node had not applied; fitzd cluster init --recover applies them")
 		}
@@ -151,7 +160,7 @@ func (s *salvaging) copyRows(to *engine) error {
 		if key[0] != 0 && !slices.Contains(tables, store.Table(key[0])) {
 			return fmt.Errorf("the table %q is unknown in format %d; run the fitzd that wrote it", key[0], s.source.format)
 		}
-		if store.Overwritable(key) && slices.ContainsFunc(s.holes, func(h hole) bool { return h.hides(key, sequence) }) {
+		if store.Overwritable(key) && slices.ContainsFunc(s.holes, func(h hole) bool { return h.hides(key, r) }) {
 			if !s.KeepOlder {
 				s.Lost(store.Describe(key) + " may have changed, and its older value is not copied")
 				return nil

@@ -5,9 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/fitzwire/fitz/broker/store"
 )
 
 // pile takes versions of keys in any order, and keeps the newest of each. It is a temporary database inside the new directory.
@@ -21,13 +24,32 @@ type pile struct {
 
 type deletedRange struct {
 	low, high []byte // low <= key < high
-	sequence  uint64
+	rank      rank
+}
+
+// rank orders the versions of a key: by Pebble's sequence number, and then by their order in the logs.
+type rank struct{ sequence, order uint64 }
+
+// aboveTables exceeds Pebble's sequence numbers.
+const aboveTables = math.MaxUint64
+
+// tableRank is the rank of a version with a sequence number of its own.
+func tableRank(sequence uint64) rank { return rank{sequence, math.MaxUint64} }
+
+func (r rank) below(other rank) bool {
+	return r.sequence < other.sequence || r.sequence == other.sequence && r.order < other.order
+}
+
+// kindOf has Pebble's operation for each verb.
+var kindOf = map[store.Verb]pebble.InternalKeyKind{
+	store.Set: pebble.InternalKeyKindSet, store.Delete: pebble.InternalKeyKindDelete,
+	store.DeleteRange: pebble.InternalKeyKindRangeDelete,
 }
 
 const pileBatchBytes = 1 << 20
 
-// A version is its sequence number in eight bytes, one byte that is 1 unless it is a delete, and its value. So the newest compares highest.
-const versionHeader = 9
+// A version is its rank in 16 bytes, one byte that is 1 unless it is a delete, and its value. So the newest compares highest.
+const versionHeader = 17
 
 // newest implements pebble.ValueMerger.
 type newest struct{ version []byte }
@@ -60,11 +82,12 @@ func openPile(to *engine) (p *pile, err error) {
 }
 
 // add takes one operation of Pebble. For a range, value is its end.
-func (p *pile) add(kind pebble.InternalKeyKind, key, value []byte, sequence uint64) error {
-	version := binary.BigEndian.AppendUint64(make([]byte, 0, versionHeader+len(value)), sequence)
+func (p *pile) add(kind pebble.InternalKeyKind, key, value []byte, r rank) error {
+	version := binary.BigEndian.AppendUint64(make([]byte, 0, versionHeader+len(value)), r.sequence)
+	version = binary.BigEndian.AppendUint64(version, r.order)
 	switch kind {
 	case pebble.InternalKeyKindRangeDelete:
-		p.ranges = append(p.ranges, deletedRange{bytes.Clone(key), bytes.Clone(value), sequence})
+		p.ranges = append(p.ranges, deletedRange{bytes.Clone(key), bytes.Clone(value), r})
 		return nil
 	case pebble.InternalKeyKindSet, pebble.InternalKeyKindSetWithDelete:
 		version = append(append(version, 1), value...)
@@ -84,7 +107,7 @@ func (p *pile) commit() error {
 }
 
 // each calls take in key order with the newest version of every key that is not deleted.
-func (p *pile) each(take func(key, value []byte, sequence uint64) error) (err error) {
+func (p *pile) each(take func(key, value []byte, r rank) error) (err error) {
 	if err := p.commit(); err != nil {
 		return err
 	}
@@ -96,9 +119,9 @@ func (p *pile) each(take func(key, value []byte, sequence uint64) error) (err er
 			around, ahead = append(around, ahead[0]), ahead[1:]
 		}
 		around = slices.DeleteFunc(around, func(r deletedRange) bool { return bytes.Compare(r.high, key) <= 0 })
-		sequence := binary.BigEndian.Uint64(version)
-		if version[versionHeader-1] == 1 && !slices.ContainsFunc(around, func(r deletedRange) bool { return r.sequence > sequence }) {
-			err = take(key, version[versionHeader:], sequence)
+		own := rank{binary.BigEndian.Uint64(version), binary.BigEndian.Uint64(version[8:])}
+		if version[versionHeader-1] == 1 && !slices.ContainsFunc(around, func(r deletedRange) bool { return own.below(r.rank) }) {
+			err = take(key, version[versionHeader:], own)
 		}
 		return err == nil
 	})

@@ -36,8 +36,9 @@ func (s *salvaging) readTables() error {
 		if !unreadable(err) {
 			return refused(err)
 		}
-		s.Lost("the list of files in " + s.source.dbDir() + "; all files are read, and data that was deleted or overwritten may be back")
-		tables = nil
+		s.Lost("the list of files in " + s.source.dbDir() + "; all files are read, data that was deleted or overwritten may be back, " +
+			"and a missing file goes unnoticed")
+		tables, s.unlisted = nil, true
 		for _, name := range s.source.files(".sst") {
 			tables = append(tables, listedTable{name: name})
 		}
@@ -253,9 +254,9 @@ func (r *tableReader) add(kind pebble.InternalKeyKind, key, value []byte, sequen
 	r.lastSequence = max(r.lastSequence, sequence)
 	var counted tally
 	if !bytes.Equal(key, tallyKey) {
-		r.failed = errors.Join(r.failed, r.pile.add(kind, key, value, sequence))
+		r.failed = errors.Join(r.failed, r.pile.add(kind, key, value, tableRank(sequence)))
 	} else if counted.MergeNewer(value) == nil {
-		r.lastWrite = max(r.lastWrite, counted.last)
+		r.claims = append(r.claims, claim{counted.last, sequence})
 	}
 }
 

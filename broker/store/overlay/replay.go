@@ -4,12 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
@@ -80,26 +78,6 @@ func CheckNames(fs vfs.FS, dir string) error {
 		return err
 	}
 	return findRivals(names)
-}
-
-// Salvage calls take for every intact write in the logs of a directory, in order. The tables may have some of them.
-func Salvage(fs vfs.FS, dir string, take func(number uint64, ops iter.Seq[store.Op]) error) error {
-	names, err := listLogs(fs, dir)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		content, err := readLog(fs, fs.PathJoin(dir, name.String()), true)
-		if err != nil {
-			return err
-		}
-		for r := range records(content, name.salt) {
-			if err := take(r.number, opsOf(r.write)); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // listLogs returns the log files, oldest first.
