@@ -267,7 +267,7 @@ func (k *QueueConsumer) settleCancelled(j *job) {
 	if j.decided {
 		return
 	}
-	if j.blockedBy != nil {
+	if j.blockedBy != nil && !j.timedOut { // without an attempt, a handler could time out forever
 		k.snoozeBlocked(j)
 		return
 	}

@@ -162,6 +162,30 @@ async def test_a_reaction_to_an_interrupted_step_snoozes_the_job(
 
 
 @pytest.mark.asyncio
+async def test_a_reaction_of_a_handler_that_times_out_uses_an_attempt(broker: dict[str, str], reject: Reject) -> None:
+    reacted = asyncio.Event()
+
+    async def handle(m: QueueMessage) -> None:
+        reject(QUEUE_SET_STEP, "ship")
+        await asyncio.gather(m.step("ship", lambda: None), return_exceptions=True)
+        with pytest.raises(FitzError, match=r"handle\.stale"):
+            await m.step("refund", pytest.fail)
+        reacted.set()
+        await asyncio.Future[None]()
+
+    async with faulty(broker) as (client, faults):
+        jobs = route("queue")
+        job = await client.queue.send(jobs, "", max_attempts=1)
+        await client.queue.consume(jobs, handle, timeout=0.5)
+        await reacted.wait()
+        faults.clock.advance(0.5)
+        await in_flight(faults, QUEUE_SETTLE)
+        assert outcomes(faults) == [(QueueOutcome.RETRY, None)]
+        record = await client.queue.wait(jobs, job, 30)
+    assert (record.state, record.last_error) == ("dead", "handler timed out after 0.5s")
+
+
+@pytest.mark.asyncio
 async def test_a_repeated_call_that_succeeds_ends_the_interruption(broker: dict[str, str], reject: Reject) -> None:
     async def handle(m: QueueMessage) -> None:
         reject(QUEUE_SET_STEP, "ship")
@@ -217,7 +241,7 @@ async def test_a_handler_that_is_cancelled_while_it_stores_sends_no_children(bro
     async with faulty(broker) as (client, faults):
         async with running(client, handle, timeout=0.5) as run:
             await run.ends.get()
-        assert "step 'ship' was interrupted" in seen[0].text and outcomes(faults) == [(QueueOutcome.SNOOZE, 5000)]
+        assert "step 'ship' was interrupted" in seen[0].text and outcomes(faults) == [(QueueOutcome.RETRY, None)]
 
 
 @pytest.mark.asyncio

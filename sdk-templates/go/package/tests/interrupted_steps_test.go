@@ -113,6 +113,25 @@ func TestStepOfACancelledHandlerIsInterrupted(t *testing.T) {
 	})
 }
 
+// the timeout interrupts the step in every run, so a snooze would repeat forever.
+func TestBlockedHandlerThatHasTimedOutUsesAnAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fitztest.Start(t)
+		c := connect(t, b, discardLog)
+		b.Network().Drop(fitztest.Filter{Direction: fitztest.ToBroker, Type: wire.TypeQueueSteps})
+		consume(t, c, &fitz.ConsumeOptions{Timeout: time.Second}, func(ctx context.Context, m *fitz.QueueMessage) error {
+			_, _ = m.Step(ctx, "ship", forbidden(t))
+			_, err := m.Step(context.WithoutCancel(ctx), "refund", forbidden(t))
+			wantCode(t, err, fitz.ErrHandleStale)
+			return nil
+		})
+		r, err := c.Queue().Wait(t.Context(), jobs, sendJob(t, c.Queue(), &fitz.SendOptions{MaxAttempts: 1}), time.Minute, nil)
+		if err != nil || r.State != fitz.QueueJobStateDead || !strings.HasPrefix(r.LastError, "handler timed out") {
+			t.Errorf("%+v, %v", r, err)
+		}
+	})
+}
+
 // the handler returns after its wait has ended, or before the wait has noticed its cancellation.
 func TestHandlerThatCancelsItsWaitUsesAnAttempt(t *testing.T) {
 	for _, joins := range []bool{true, false} {

@@ -273,13 +273,18 @@ class Job:
         self._chose = self._cancelled_wait = True
         self._deliver(self._message.settlement(QueueOutcome.RETRY, reason), answered)
 
-    def _snooze_interrupted(self) -> None:
-        """Snoozes a job whose handler has tried to go on after an interrupted step, whatever its result (Q-155)."""
+    def _return_interrupted(self) -> None:
+        """Returns a job whose handler has tried to go on after an interrupted step, whatever its result (Q-155)."""
         message = self._message
         if message.interruption is not None and not self._interruption_handled:
             self._interruption_handled = True
             self.report_failure(message.interruption.__cause__ or message.interruption)
-            if message.outcome is None:
+            if message.outcome is not None:
+                return
+            if self._timed_out:  # without an attempt, a handler could time out forever
+                self._report_timeout(None)
+                self._deliver(message.settlement(QueueOutcome.RETRY, self._retry_reason))
+            else:
                 self._deliver(message.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_STEP_PAUSE)))
 
     def abandon(self) -> None:
@@ -315,7 +320,7 @@ class Job:
     def _succeed(self, confirmed: bool) -> None:
         """Completes the message of a handler that has returned, unless it may have stopped halfway (Q-34)."""
         if self._message.interruption is not None:
-            return self._snooze_interrupted()
+            return self._return_interrupted()
         if self._chose:
             return
         if confirmed:
@@ -331,7 +336,7 @@ class Job:
     def _fail(self, error: BaseException | None) -> None:
         """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
         if self._message.interruption is not None:
-            return self._snooze_interrupted()
+            return self._return_interrupted()
         if self._suspended or (self._cancelled_wait and follows_from_cancellation(error)):
             return
         if self._fetching:

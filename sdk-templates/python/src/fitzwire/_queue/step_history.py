@@ -34,7 +34,7 @@ class StepHistory:
         if message.interruption is None and interrupted and name not in interrupted:
             step, error = next(iter(interrupted.items()))
             message.interruption = failure(
-                "handle.stale", f"step {step!r} was interrupted, so the job is snoozed", error
+                "handle.stale", f"step {step!r} was interrupted, so the job goes back", error
             )
         message.check_not_interrupted()
 
