@@ -1522,8 +1522,8 @@ function randomHex(bytes) {
 }
 
 // ../../generated/typescript/src/base/telemetry.ts
-function replacesLog(hooks) {
-  return hooks?.event !== void 0 && !("~keepsLog" in hooks.event);
+function replacesLog(hooks2) {
+  return hooks2?.event !== void 0 && !("~keepsLog" in hooks2.event);
 }
 function callHook(hook) {
   try {
@@ -3318,8 +3318,8 @@ var Engine = class {
   }
   /** Calls the hook for something that has happened, when what caused it is done. */
   event(event) {
-    const { hooks } = this;
-    if (hooks?.event !== void 0) queueMicrotask(() => hooks.event?.(event));
+    const { hooks: hooks2 } = this;
+    if (hooks2?.event !== void 0) queueMicrotask(() => hooks2.event?.(event));
   }
   /** Waits for so long, unless the signal aborts or the client is closed. */
   pause(ms, signal) {
@@ -3809,6 +3809,122 @@ var noticeFeed = {
 var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
 var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
 
+// ../../generated/typescript/src/base/scope.ts
+var hooks;
+var storage;
+var running = 0;
+function openScope(owner) {
+  hooks ??= globalThis.process?.getBuiltinModule?.("node:async_hooks");
+  storage ??= hooks && new hooks.AsyncLocalStorage();
+  running++;
+  return { owner, open: true };
+}
+function closeScope(scope) {
+  scope.open = false;
+  running--;
+  if (running === 0 && storage !== void 0) disable(storage);
+}
+function withScope(scope) {
+  return [...storage?.getStore()?.filter(({ open: open2 }) => open2) ?? [], scope];
+}
+async function runInScope(owner, fn) {
+  const scope = openScope(owner);
+  try {
+    return await (storage === void 0 ? fn() : storage.run(withScope(scope), fn));
+  } finally {
+    closeScope(scope);
+  }
+}
+function enterScope(scope) {
+  if (hooks === void 0 || storage === void 0 || storage.getStore()?.includes(scope)) return;
+  try {
+    storage.enterWith(withScope(scope));
+  } catch {
+    return;
+  }
+  const key2 = storage.kResourceStore;
+  if (key2 === void 0) return;
+  const resource = hooks.executionAsyncResource();
+  queueMicrotask(() => {
+    resource[key2] = resource[key2]?.filter((other) => other !== scope);
+  });
+}
+function disable(unused) {
+  try {
+    unused.disable();
+  } catch {
+  }
+}
+function isInScope(owner) {
+  return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;
+}
+
+// ../../generated/typescript/src/core/holders.ts
+var Holders = class {
+  static id = "holders";
+  /** Aborts when a shutdown has begun to cancel the holders. No further function starts. */
+  cancelling = new AbortController();
+  #holders = /* @__PURE__ */ new Map();
+  /** Calls the function that holds a lease. */
+  run(held, fn) {
+    this.#add(held, "function");
+    return runInScope(held, fn);
+  }
+  /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
+  watch(held) {
+    held.look();
+    if (held.state === "held" && held.cancelled === void 0) {
+      const { readers } = this.#holders.get(held) ?? this.#add(held, "handle");
+      if (readers !== void 0) enterScope(readers);
+    }
+    return held.signal;
+  }
+  #add(held, kind) {
+    const readers = kind === "handle" ? openScope(held) : void 0;
+    const holder = { kind, done: new Deferred(), readers, excused: false };
+    this.#holders.set(held, holder);
+    onAbort(held.life.signal, () => {
+      this.#holders.delete(held);
+      holder.done.resolve();
+      if (readers === void 0) return;
+      readers.owner = void 0;
+      closeScope(readers);
+    });
+    return holder;
+  }
+  /** Aborts the signals of all holders, and lets no further function start. Their tenures are still renewed. */
+  cancel(closed) {
+    this.cancelling.abort(closed);
+    for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
+  }
+  /** Lets no shutdown wait for the holders from whose flow this is called, because they wait for the shutdown. */
+  excuseCaller() {
+    for (const [held, holder] of this.#holders) {
+      if (!isInScope(held)) continue;
+      holder.excused = true;
+      holder.done.resolve();
+    }
+  }
+  /** Returns the cancelled holders for which a shutdown waits: those of a kind, or all. */
+  #awaited(kind) {
+    return [...this.#holders].filter(
+      ([held, holder]) => held.cancelled !== void 0 && !holder.excused && holder.kind === (kind ?? holder.kind)
+    );
+  }
+  /** Waits until the tenures of the awaited holders have ended. Undefined: there is none. */
+  ended(kind) {
+    const awaited = this.#awaited(kind);
+    return awaited.length === 0 ? void 0 : Promise.all(awaited.map(([, { done }]) => done.promise));
+  }
+  /** Releases the tenures of the awaited holders. It always logs them, because the process may exit next. */
+  releaseOverdue(closed, kind) {
+    for (const [held] of this.#awaited(kind)) {
+      console.warn(`fitz: lease is released while its function still runs: ${held.logFields}`);
+      held.close(closed);
+    }
+  }
+};
+
 // ../../generated/typescript/src/base/expiry.ts
 function expiry(sent, ttlMs) {
   return sent + ttlMs - marginMs(ttlMs);
@@ -3829,8 +3945,12 @@ var Tenure = class {
   life = new AbortController();
   state = "held";
   lost;
+  /** What a shutdown has told the holder. To the program the tenure is lost, but it is still renewed. */
+  cancelled;
   deadline = 0;
   #autoRenew;
+  #holder;
+  // made on first use
   #ttlMs = 0;
   #failures = 0;
   // of renewals in a row
@@ -3844,6 +3964,27 @@ var Tenure = class {
     this.engine = engine;
     this.#autoRenew = autoRenew;
     lookFirst(this.life.signal, () => this.look());
+  }
+  /** The signal that the program sees, which a shutdown aborts before the tenure ends. Reading it makes a holder. */
+  get signal() {
+    if (this.#holder === void 0) {
+      const holder = new AbortController();
+      lookFirst(holder.signal, () => this.look());
+      onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
+      this.#holder = holder;
+    }
+    return this.#holder.signal;
+  }
+  /** Whether the program works under the signal: in the function of `run`, or because it has read a handle's. */
+  get hasHolder() {
+    return this.#holder !== void 0;
+  }
+  /** Aborts the holder's signal as for a loss, and keeps renewing. */
+  cancel(route, error) {
+    if (this.#holder === void 0 || this.state !== "held" || this.cancelled !== void 0) return;
+    this.cancelled = error;
+    this.#holder.abort(error);
+    this.engine.event({ name: "fitz.lease.lost", route, error });
   }
   /** Sets the times after a request of that instant has succeeded. */
   renewed(sent, ttlMs) {
@@ -4337,69 +4478,6 @@ var Places = class {
   }
 };
 
-// ../../generated/typescript/src/base/scope.ts
-var storage;
-var running = 0;
-async function runInScope(owner, fn) {
-  const hooks = globalThis.process?.getBuiltinModule?.("node:async_hooks");
-  if (hooks === void 0) return await fn();
-  storage ??= new hooks.AsyncLocalStorage();
-  const scope = { owner, open: true };
-  const outer = storage.getStore()?.filter(({ open: open2 }) => open2) ?? [];
-  running++;
-  try {
-    return await storage.run([...outer, scope], fn);
-  } finally {
-    scope.open = false;
-    running--;
-    if (running === 0) disable(storage);
-  }
-}
-function disable(unused) {
-  try {
-    unused.disable();
-  } catch {
-  }
-}
-function isInScope(owner) {
-  return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;
-}
-
-// ../../generated/typescript/src/lease/holders.ts
-var Holders = class {
-  /** Aborts when a shutdown has begun to cancel the functions. No further one starts. */
-  cancelling = new AbortController();
-  /** Those for which a shutdown waits, each with the end of that wait. */
-  #awaited = /* @__PURE__ */ new Map();
-  /** Calls the function that holds a lease. */
-  run(held, fn) {
-    this.#awaited.set(held, new Deferred());
-    onAbort(held.life.signal, () => this.#excuse(held));
-    return runInScope(held, fn);
-  }
-  #excuse(held) {
-    this.#awaited.get(held)?.resolve();
-    this.#awaited.delete(held);
-  }
-  /** Lets no shutdown wait for the functions inside which this is called, because they wait for the shutdown. */
-  excuseCaller() {
-    for (const held of this.#awaited.keys()) if (isInScope(held)) this.#excuse(held);
-  }
-  /** Waits until the leases of all functions but the excused ones have ended. Undefined: there is none. */
-  ended() {
-    if (this.#awaited.size === 0) return void 0;
-    return Promise.all(Array.from(this.#awaited.values(), ({ promise }) => promise));
-  }
-  /** Releases the leases whose functions still run. It always logs them, because the process may exit next. */
-  releaseOverdue(closed) {
-    for (const held of this.#awaited.keys()) {
-      console.warn(`fitz: lease is released while its function still runs: route=${quote(held.key.route)}`);
-      held.release(closed)?.catch(() => {
-      });
-    }
-  }
-};
-
 // ../../generated/typescript/src/lease/keys.ts
 var Keys = class {
   #engine;
@@ -4462,7 +4540,6 @@ var LeaseService = class {
   owner;
   keys;
   held = /* @__PURE__ */ new Set();
-  holders = new Holders();
   observers = /* @__PURE__ */ new Set();
   /** Limits how many observers list at a time (OB-29). */
   listings = new Places(sdkListParallelMax);
@@ -4476,11 +4553,6 @@ var LeaseService = class {
       for (const lease of this.held) lease.look();
     });
     if (stopLooking !== void 0) onAbort(engine.life, stopLooking);
-  }
-  /** Cancels the functions of `run`, and lets no further one start. Their leases are still renewed. */
-  cancelHolders(closed) {
-    this.holders.cancelling.abort(closed);
-    for (const lease of [...this.held]) lease.cancelHolder(closed);
   }
   /** Loses the leases of a session (W-35). */
   ended(session, reason) {
@@ -4502,13 +4574,9 @@ var Held = class extends Tenure {
   /** The program has lost sight of the handle. */
   unseen = false;
   token;
-  /** What a shutdown has told the function of `run`. To the program the lease is lost, but it is still renewed. */
-  cancelled;
   /** The end of its RELEASE, once that was begun. */
   freed;
   #leases;
-  #holder;
-  // of the function of `run`
   constructor(session, { key: key2, ttlMs, autoRenew }, token, sent) {
     super(session.engine, autoRenew);
     this.session = session;
@@ -4518,27 +4586,15 @@ var Held = class extends Tenure {
     this.#leases.held.add(this);
     this.renewed(sent, ttlMs);
   }
-  /** The signal that the program sees. */
-  get signal() {
-    return (this.#holder ?? this.life).signal;
+  get logFields() {
+    return `route=${quote(this.key.route)}`;
   }
-  /** Whether it is held for the function of `run`. */
-  get scoped() {
-    return this.#holder !== void 0;
-  }
-  /** Gives the program a signal that can abort before the lease ends. */
-  scope() {
-    const holder = new AbortController();
-    lookFirst(holder.signal, () => this.look());
-    onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
-    this.#holder = holder;
-  }
-  /** Tells the function of `run`, if there is one, that the client closes. */
   cancelHolder(closed) {
-    if (this.#holder === void 0 || this.state !== "held" || this.cancelled !== void 0) return;
-    this.cancelled = leaseLost(this.key.route, "client_closed", closed);
-    this.#holder.abort(this.cancelled);
-    this.engine.event({ name: "fitz.lease.lost", route: this.key.route, error: this.cancelled });
+    this.cancel(this.key.route, leaseLost(this.key.route, "client_closed", closed));
+  }
+  close(closed) {
+    this.release(closed)?.catch(() => {
+    });
   }
   renewNow() {
     if (this.unseen) {
@@ -4640,10 +4696,13 @@ var Lease = class {
    * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
    * before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
    * session for too long, and never waits for the network (L-95, L-96).
+   *
+   * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
+   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost. In Node, a
+   * shutdown does not wait if it is called from the asynchronous flow that has read the signal.
    */
   get signal() {
-    this.#held.look();
-    return this.#held.signal;
+    return this.#held.engine.service(Holders).watch(this.#held);
   }
   /** How the lease was lost, undefined when it was not. */
   get lost() {
@@ -4660,7 +4719,10 @@ var Lease = class {
     return engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === "released") throw failure("handle.stale", "the lease was released");
-      await underBoth(this.signal, signal, (working) => this.#held.renew(ttlMs, working)).catch((error) => {
+      const held = this.#held;
+      held.look();
+      const ended = held.hasHolder ? held.signal : held.life.signal;
+      await underBoth(ended, signal, (working) => held.renew(ttlMs, working)).catch((error) => {
         throw this.lost ?? error;
       });
       if (this.lost !== void 0) throw this.lost;
@@ -4668,7 +4730,8 @@ var Lease = class {
   }
   /**
    * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
-   * first, the release goes on. A lease that is released or lost already needs nothing (L-107).
+   * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
+   * shutdown has aborted has not ended: the shutdown waits for this call.
    */
   release(options = {}) {
     const signal = signalOf(options, this.#held.session.engine);
@@ -5508,7 +5571,7 @@ var LeaseClient = class extends LeaseMethods {
    */
   async run(route, options, fn) {
     checkOptions(options, acquireOptions, this.#engine);
-    const { holders } = this.#engine.service(LeaseService);
+    const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
     const lease = await underBoth(
@@ -5521,8 +5584,7 @@ var LeaseClient = class extends LeaseMethods {
       throw named("lease.acquire", route, cancelling.reason);
     }
     const held = Lease.heldOf(lease);
-    held.scope();
-    return underBoth(lease.signal, options.signal, async (working) => {
+    return underBoth(held.signal, options.signal, async (working) => {
       try {
         const result = await holders.run(held, () => fn(lease, working));
         if (lease.lost !== void 0) throw lease.lost;
@@ -5628,7 +5690,7 @@ async function leave(engine, session, graceMs, reason) {
   }
 }
 async function drain(engine, signal) {
-  engine.service(LeaseService).holders.excuseCaller();
+  engine.service(Holders).excuseCaller();
   if (engine.latest !== void 0) engine.latest.taking = false;
   const drained = workersOf(engine).map((worker) => worker.drain());
   if (drained.length > 0) {
@@ -5654,20 +5716,23 @@ async function drain(engine, signal) {
   await orAbort(close(engine), signal);
 }
 function drainHolders(engine, closed, signal) {
-  const leases = engine.service(LeaseService);
-  leases.cancelHolders(closed);
-  const ended = leases.holders.ended();
+  const holders = engine.service(Holders);
+  holders.cancel(closed);
+  const ended = holders.ended();
   if (ended === void 0) return void 0;
   if (signal !== void 0) return orAbort(ended, signal).catch(() => {
   });
-  const mostMs = engine.limits.closeTimeoutMs * drainHolderFactor;
-  return atMost(engine.clock, mostMs, ended).then(() => leases.holders.releaseOverdue(closed));
+  const waitFor = async (kind, factor) => {
+    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind)));
+    holders.releaseOverdue(closed, kind);
+  };
+  return Promise.all([waitFor("function", drainHolderFactor), waitFor("handle", 1)]);
 }
 function patienceMs({ limits: limits2 }) {
   return limits2.closeTimeoutMs / 2;
 }
 function close(engine) {
-  engine.service(LeaseService).holders.excuseCaller();
+  engine.service(Holders).excuseCaller();
   engine.closing ??= closeOnce(engine);
   return engine.closing;
 }
@@ -5678,10 +5743,10 @@ async function closeOnce(engine) {
   const most = patienceMs(engine);
   if (session !== void 0) {
     const end = engine.clock.now() + most * 1.5;
-    const keys3 = engine.started("claims")?.close(closed);
+    const keys3 = claimsOf(engine)?.close(closed, "bare");
     const confirmed = Promise.all([released2, keys3, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
-    await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
+    await Promise.all([closeTenures(session, end, closed), until(session, most, confirmed), flushed]);
     const announced = queuesOf(engine)?.announceClosing(session);
     if (announced !== void 0) await until(session, end - engine.clock.now(), announced);
   }
@@ -5698,18 +5763,23 @@ function refuse(engine) {
 async function confirm(engine) {
   await engine.window?.confirm("told");
 }
-async function closeLeases(session, end, closed) {
+async function closeTenures(session, end, closed) {
   const { engine } = session;
-  const leases = engine.service(LeaseService);
+  const { held } = engine.service(LeaseService);
+  const holders = engine.service(Holders);
+  const claims = claimsOf(engine);
   const most = patienceMs(engine);
-  const scoped = [...leases.held].filter((lease) => lease.scoped);
-  const bare = [...leases.held].filter((lease) => !lease.scoped);
-  leases.cancelHolders(closed);
+  const busy = [...held].filter((lease) => lease.hasHolder);
+  const bare = [...held].filter((lease) => !lease.hasHolder);
+  const anyBusy = busy.length > 0 || Boolean(claims?.held.size);
+  holders.cancel(closed);
   const released2 = releaseLeases(session, bare, most, closed);
-  if (scoped.length > 0) {
-    await until(session, most, leases.holders.ended());
-    leases.holders.releaseOverdue(closed);
-    await releaseLeases(session, scoped, Math.min(most, end - engine.clock.now()), closed);
+  if (anyBusy) {
+    await until(session, most, holders.ended());
+    if (session.over === void 0) holders.releaseOverdue(closed);
+    const leftMs = Math.min(most, end - engine.clock.now());
+    const keys3 = until(session, leftMs, claims?.close(closed, "all"));
+    await Promise.all([releaseLeases(session, busy, leftMs, closed), keys3]);
   }
   await released2;
 }
@@ -5734,6 +5804,9 @@ function workersOf(engine) {
 }
 function queuesOf(engine) {
   return engine.started("queue");
+}
+function claimsOf(engine) {
+  return engine.started("claims");
 }
 function linkOf(engine) {
   return engine.started("transfer");
@@ -6667,11 +6740,12 @@ var Client = class {
     await this.#runUntilSignal(this.engine);
   }
   /**
-   * Closes the client in order: its workers and consumers are drained, then the functions of `lease.run` are cancelled
-   * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
-   * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
-   * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
-   * up. Without a signal, the functions of `lease.run` get four times the close timeout.
+   * Closes the client in order: its workers and consumers are drained, then the holders are cancelled and awaited, and
+   * then its outboxes are drained. A holder is a function of `lease.run`, or a lease or held key whose `signal` you
+   * have read. After that nothing new begins, which fails with `conn.closed`; requests, calls, transfers and
+   * transactions in flight are waited for, but no acquire in line and no receive that waits, and then the other leases
+   * and held keys are released. When the signal aborts, what still runs is given up. Without a signal, a function gets
+   * four times the close timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options = {}) {
     await drain(this.engine, signalOf(options, this.engine));
@@ -6681,8 +6755,9 @@ var Client = class {
    * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
    * be called again; calls that are running fail with `conn.closed`.
    *
-   * It cancels the functions of `lease.run`, and releases each lease when its function has returned, at the latest after
-   * half of the close timeout. In Node it does not wait for a function that has called it.
+   * It cancels the functions of `lease.run`, and releases each lease when its function has returned. A lease or held
+   * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
+   * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
    */
   close() {
     return close(this.engine);

@@ -6,6 +6,7 @@ import { atMost, nextTurn, orAbort, underBoth } from './base/clock.js';
 import type { FitzError } from './base/error.js';
 import { failure } from './base/failures.js';
 import type { Engine } from './core/engine.js';
+import { type HolderKind, Holders } from './core/holders.js';
 import type { Session } from './core/session.js';
 import { drainHolderFactor } from './gen/defaults.js';
 import { Capability } from './gen/session.js';
@@ -32,7 +33,7 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
 
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
 export async function drain(engine: Engine, signal: AbortSignal | undefined): Promise<void> {
-  engine.service(LeaseService).holders.excuseCaller();
+  engine.service(Holders).excuseCaller();
   if (engine.latest !== undefined) engine.latest.taking = false;
   // Workers come first, because handlers may need the client.
   const drained = workersOf(engine).map((worker) => worker.drain());
@@ -40,7 +41,7 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
     await underBoth(engine.life, signal, (either) => orAbort(Promise.all(drained), either)).catch(() => {});
   }
   const closed = failure('conn.closed', 'the client was closed');
-  // Then the functions that hold leases, whose last write may need the client or an outbox.
+  // Then the holders of leases and keys, whose last write may need the client or an outbox.
   const ending = drainHolders(engine, closed, signal);
   if (ending !== undefined) await ending;
   const queues = queuesOf(engine);
@@ -58,21 +59,25 @@ export async function drain(engine: Engine, signal: AbortSignal | undefined): Pr
 }
 
 /**
- * Cancels the functions that hold leases, and waits for them until the signal aborts. Without a signal their time is
- * limited too, so that one which ignores its cancellation cannot hold the drain up forever (L-108).
+ * Cancels the holders, and waits for them until the signal aborts. Without a signal their time is limited too, so that
+ * one which ignores its cancellation cannot hold the drain up forever. A handle gets less than a function, because a
+ * program may never release a handle that it believes lost (L-108).
  */
 function drainHolders(
   engine: Engine,
   closed: FitzError,
   signal: AbortSignal | undefined,
 ): Promise<unknown> | undefined {
-  const leases = engine.service(LeaseService);
-  leases.cancelHolders(closed);
-  const ended = leases.holders.ended();
+  const holders = engine.service(Holders);
+  holders.cancel(closed);
+  const ended = holders.ended();
   if (ended === undefined) return undefined;
   if (signal !== undefined) return orAbort(ended, signal).catch(() => {}); // the close that follows waits too
-  const mostMs = engine.limits.closeTimeoutMs * drainHolderFactor;
-  return atMost(engine.clock, mostMs, ended).then(() => leases.holders.releaseOverdue(closed));
+  const waitFor = async (kind: HolderKind, factor: number): Promise<void> => {
+    await atMost(engine.clock, engine.limits.closeTimeoutMs * factor, Promise.resolve(holders.ended(kind)));
+    holders.releaseOverdue(closed, kind);
+  };
+  return Promise.all([waitFor('function', drainHolderFactor), waitFor('handle', 1)]);
 }
 
 /** Returns how long a close waits for handlers, for lease holders, and for a broker that does not answer. */
@@ -82,7 +87,7 @@ function patienceMs({ limits }: Engine): number {
 
 /** Closes a client within the close timeout. Every call returns the same promise. */
 export function close(engine: Engine): Promise<void> {
-  engine.service(LeaseService).holders.excuseCaller();
+  engine.service(Holders).excuseCaller();
   engine.closing ??= closeOnce(engine);
   return engine.closing;
 }
@@ -95,10 +100,10 @@ async function closeOnce(engine: Engine): Promise<void> {
   if (session !== undefined) {
     // Outboxes and the last requests get all but the quarter of the close timeout that leaving the session can take.
     const end = engine.clock.now() + most * 1.5;
-    const keys = engine.started<typeof Claims>('claims')?.close(closed);
+    const keys = claimsOf(engine)?.close(closed, 'bare');
     const confirmed = Promise.all([released, keys, confirm(engine)]);
     const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
-    await Promise.all([closeLeases(session, end, closed), until(session, most, confirmed), flushed]);
+    await Promise.all([closeTenures(session, end, closed), until(session, most, confirmed), flushed]);
     const announced = queuesOf(engine)?.announceClosing(session);
     if (announced !== undefined) await until(session, end - engine.clock.now(), announced);
   }
@@ -120,19 +125,24 @@ async function confirm(engine: Engine): Promise<void> {
   await engine.window?.confirm('told');
 }
 
-/** Releases bare leases at once, and those of `run` when their functions have returned or the time is up (L-108). */
-async function closeLeases(session: Session, end: number, closed: FitzError): Promise<void> {
+/** Releases bare leases at once, and leases and keys with a holder when that has ended or the time is up (L-108). */
+async function closeTenures(session: Session, end: number, closed: FitzError): Promise<void> {
   const { engine } = session;
-  const leases = engine.service(LeaseService);
+  const { held } = engine.service(LeaseService);
+  const holders = engine.service(Holders);
+  const claims = claimsOf(engine);
   const most = patienceMs(engine);
-  const scoped = [...leases.held].filter((lease) => lease.scoped);
-  const bare = [...leases.held].filter((lease) => !lease.scoped);
-  leases.cancelHolders(closed);
+  const busy = [...held].filter((lease) => lease.hasHolder);
+  const bare = [...held].filter((lease) => !lease.hasHolder);
+  const anyBusy = busy.length > 0 || Boolean(claims?.held.size); // the bare keys are released already
+  holders.cancel(closed);
   const released = releaseLeases(session, bare, most, closed);
-  if (scoped.length > 0) {
-    await until(session, most, leases.holders.ended());
-    leases.holders.releaseOverdue(closed);
-    await releaseLeases(session, scoped, Math.min(most, end - engine.clock.now()), closed);
+  if (anyBusy) {
+    await until(session, most, holders.ended());
+    if (session.over === undefined) holders.releaseOverdue(closed); // without a session no RELEASE is sent
+    const leftMs = Math.min(most, end - engine.clock.now());
+    const keys = until(session, leftMs, claims?.close(closed, 'all'));
+    await Promise.all([releaseLeases(session, busy, leftMs, closed), keys]);
   }
   await released;
 }
@@ -170,6 +180,10 @@ function workersOf(engine: Engine) {
 
 function queuesOf(engine: Engine): QueueService | undefined {
   return engine.started<typeof QueueService>('queue');
+}
+
+function claimsOf(engine: Engine): Claims | undefined {
+  return engine.started<typeof Claims>('claims');
 }
 
 function linkOf(engine: Engine): Link | undefined {

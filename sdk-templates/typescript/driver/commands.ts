@@ -285,9 +285,9 @@ function terms({ args, signal }: Call): Parameters<Client['lease']['acquire']> {
 }
 
 /** Keeps a lease and reports its loss. */
-function keepLease(call: Call, lease: Lease): Result {
+function keepLease(call: Call, lease: Lease, scoped = false): Result {
   call.keep({ lease });
-  reportLoss(call, 'lease.lost', lease);
+  reportLoss(call, 'lease.lost', lease, scoped);
   return written(lease);
 }
 
@@ -298,7 +298,7 @@ function written({ route, ownerId, fencingToken, brokerLifetime }: Lease): Resul
 /** Runs the scoped form with a body that does nothing. It ends when `lease.finish` asks for it, or with its signal when it heeds that. */
 async function runScoped(call: Call): Promise<void> {
   await call.handle('client').lease.run(...terms(call), (lease, signal) => {
-    call.emit('lease.body', keepLease(call, lease));
+    call.emit('lease.body', keepLease(call, lease, true));
     return call.body(call.args.heed ? signal : undefined);
   });
 }

@@ -36,7 +36,8 @@ async function compete(index: number, client: Client): Promise<void> {
   const { signal } = over;
   while (!signal.aborted) {
     try {
-      await watch(index, await client.lease.acquire(`lease://fleet/${index}/${pair}`, { ttlMs, signal }));
+      await using lease = await client.lease.acquire(`lease://fleet/${index}/${pair}`, { ttlMs, signal });
+      await watch(index, lease);
     } catch {
       await sleep(againMs, undefined, { signal }).catch(() => {});
     }

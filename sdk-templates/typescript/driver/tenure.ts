@@ -1,5 +1,5 @@
 // What leases and held keys have in common.
-import type { Lease } from '@fitzwire/client';
+import { type Lease, LeaseLostError } from '@fitzwire/client';
 import type { HeldKey } from '@fitzwire/client/kv';
 import type { Call, Result } from './call.js';
 import { describe } from './failure.js';
@@ -13,11 +13,17 @@ export function statusOf(handle: Lease | HeldKey): Result {
   };
 }
 
-/** Emits an event when the lease or key is lost. */
-export function reportLoss(call: Call, event: string, handle: Lease | HeldKey): void {
+function isClosing(lost: Error): boolean {
+  return lost instanceof LeaseLostError ? lost.reason === 'client_closed' : lost.message.includes('client was closed');
+}
+
+/** Emits an event when the lease or key is lost. Unless a body holds it, it is then released, as a shutdown awaits. */
+export function reportLoss(call: Call, event: string, handle: Lease | HeldKey, scoped = false): void {
   const { signal } = handle;
   const ended = (): void => {
-    if (handle.lost !== undefined) call.emit(event, describe(handle.lost));
+    if (handle.lost === undefined) return;
+    call.emit(event, describe(handle.lost));
+    if (!scoped && isClosing(handle.lost)) void handle[Symbol.asyncDispose]();
   };
   if (signal.aborted) ended();
   else signal.addEventListener('abort', ended, { once: true });

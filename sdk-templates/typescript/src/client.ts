@@ -173,11 +173,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Closes the client in order: its workers and consumers are drained, then the functions of `lease.run` are cancelled
-   * and awaited, and then its outboxes are drained. After that nothing new begins, which fails with `conn.closed`;
-   * requests, calls, transfers and transactions in flight are waited for, but no acquire in line and no receive that
-   * waits, and then the other leases and the held keys are released. When the signal aborts, what still runs is given
-   * up. Without a signal, the functions of `lease.run` get four times the close timeout.
+   * Closes the client in order: its workers and consumers are drained, then the holders are cancelled and awaited, and
+   * then its outboxes are drained. A holder is a function of `lease.run`, or a lease or held key whose `signal` you
+   * have read. After that nothing new begins, which fails with `conn.closed`; requests, calls, transfers and
+   * transactions in flight are waited for, but no acquire in line and no receive that waits, and then the other leases
+   * and held keys are released. When the signal aborts, what still runs is given up. Without a signal, a function gets
+   * four times the close timeout to return, and a handle gets the close timeout to be released.
    */
   async drain(options: CallOptions = {}): Promise<void> {
     await drain(this.engine, signalOf(options, this.engine));
@@ -188,8 +189,9 @@ export class Client implements AsyncDisposable {
    * its subscriptions and its session, all within the close timeout. Messages that remain in an outbox are logged. It can
    * be called again; calls that are running fail with `conn.closed`.
    *
-   * It cancels the functions of `lease.run`, and releases each lease when its function has returned, at the latest after
-   * half of the close timeout. In Node it does not wait for a function that has called it.
+   * It cancels the functions of `lease.run`, and releases each lease when its function has returned. A lease or held
+   * key whose `signal` you have read is kept until you release it. Both waits end after half of the close timeout. In
+   * Node it does not wait for a function that has called it, nor for a handle whose signal the calling flow has read.
    */
   close(): Promise<void> {
     return close(this.engine);

@@ -1,8 +1,11 @@
-// A shutdown keeps a lease until its function has returned (L-108). The broker is real, and the client's clock manual.
+// A shutdown keeps a lease or key until the work under it has ended (L-108). The broker is real, and the client's clock
+// manual.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { after, type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
 import { type Client, connect, type Lease, type LeaseLostError } from '@fitzwire/client';
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
@@ -173,4 +176,101 @@ test('a loss during the wait is signalled, and ends the wait', async (t) => {
   leader.finish();
   await assert.rejects(leader.running, { reason: 'disconnected' });
   assert.deepEqual([reasons, warnings()], [['client_closed', 'disconnected'], []]);
+});
+
+const handles = {
+  lease: {
+    scheme: 'lease',
+    take: (client: Client, route: string, ttl: number) => client.lease.acquire(route, { ttlMs: ttl }),
+    isTaken: isHeld,
+    fields: '',
+  },
+  key: {
+    scheme: 'kv',
+    take: (client: Client, route: string, ttl: number) => kv(client).hold(route, 'leader', '', ttl),
+    isTaken: async (route: string) => (await kv(rival).get(route, 'leader')) !== undefined,
+    fields: ' key="leader"',
+  },
+};
+
+/** Reads a handle's signal in a flow other than the caller's. */
+const signalElsewhere = (handle: { signal: AbortSignal }): Promise<AbortSignal> =>
+  new Promise((resolve) => setImmediate(() => resolve(handle.signal)));
+
+for (const [noun, { scheme, take, isTaken, fields }] of Object.entries(handles)) {
+  for (const way of ['close', 'drain'] as const) {
+    test(`${way} renews a ${noun} whose signal was read until it is disposed`, async (t) => {
+      const { client, clock, events, warnings } = await service(t, 20_000);
+      const handle = await take(client, newRoute(scheme), 9000);
+      const signal = await signalElsewhere(handle);
+      const losses: unknown[] = [];
+      events.on('fitz.lease.lost', ({ error }) => losses.push(error));
+      const ended = client[way]();
+      assert.deepEqual([handle.state, handle.remainingMs, signal.reason], ['lost', 0, handle.lost]);
+      const renewed = once(events, 'fitz.lease.renewed');
+      await clock.pass(4500);
+      await renewed;
+      assert(await isTaken(handle.route));
+      await handle[Symbol.asyncDispose]();
+      await ended;
+      assert.deepEqual([await isTaken(handle.route), warnings(), losses, clock.pending], [false, [], [handle.lost], 0]);
+    });
+
+    test(`${way} releases a ${noun} that the program keeps, with a warning`, async (t) => {
+      const { client, clock, warnings } = await service(t, 1000);
+      const handle = await take(client, newRoute(scheme), ttlMs);
+      await signalElsewhere(handle);
+      const ended = client[way]();
+      await clock.pass((way === 'drain' ? 1000 : 500) - 1);
+      assert(await isTaken(handle.route));
+      await clock.pass(1);
+      await ended;
+      const warning = `fitz: lease is released while its function still runs: route="${handle.route}"${fields}`;
+      assert.deepEqual([await isTaken(handle.route), warnings()], [false, [warning]]);
+    });
+
+    test(`${way} waits neither for a ${noun} whose signal its flow has read, nor for an unread one`, async (t) => {
+      const { client, warnings } = await service(t);
+      const [own, bare] = [await take(client, newRoute(scheme), ttlMs), await take(client, newRoute(scheme), ttlMs)];
+      if ('extend' in bare) await new Promise(setImmediate).then(() => bare.extend(ttlMs));
+      const { signal } = own;
+      await new Promise(setImmediate);
+      await client[way]();
+      assert.deepEqual([await isTaken(own.route), await isTaken(bare.route)], [false, false]);
+      assert.deepEqual([signal.aborted, warnings()], [true, []]);
+    });
+  }
+}
+
+test("a drain takes a key's last value, and gives a function longer than a handle", async (t) => {
+  const { client, clock, warnings } = await service(t, 1000);
+  const [leader, held] = [await lead(client), await kv(client).hold(newRoute('kv'), 'leader', '', ttlMs)];
+  await signalElsewhere(held);
+  const drained = client.drain();
+  await held.setValue('last');
+  await clock.pass(1000);
+  await assert.rejects(held.release(), { code: 'kv.hold_lost' });
+  assert.deepEqual([await isHeld(leader.route), warnings().length], [true, 1]);
+  leader.finish();
+  await drained;
+});
+
+// The test runner tracks promises from the start, which a program does not.
+test('in a new process, only the flow that has read a signal counts as its reader', async () => {
+  const program = `
+    import { once } from 'node:events';
+    import { connect } from '@fitzwire/client';
+    const client = await connect('${url}', { closeTimeoutMs: 60_000 });
+    async function lead() {
+      const lease = await client.lease.acquire('${newRoute()}', { ttlMs: 60_000 });
+      const aborted = once(lease.signal, 'abort');
+      process.kill(process.pid, 'SIGTERM');
+      await aborted;
+      await new Promise(setImmediate);
+      console.log((await client.lease.query(lease.route)).held);
+      await lease.release();
+    }
+    await Promise.all([lead(), client.runUntilSignal()]);`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
+  assert.equal(stdout, 'true\n');
 });

@@ -6,7 +6,7 @@ import { EventEmitter, on } from 'node:events';
 import { after, type TestContext, test } from 'node:test';
 import { connect, type FitzError, type FitzEvent } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
-import { type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { type ConsumeOptions, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { ManualClock } from '@fitzwire/client/testing';
 import { Deferred } from '../src/base/clock.js';
 import { queueStepPauseMs } from '../src/gen/defaults.js';
@@ -36,7 +36,7 @@ function first(...fates: Fate[]): () => Fate {
 }
 
 /** A client with a queue of one job. `logs` leaves the hook for events out. */
-async function shop(t: TestContext, logs = false) {
+async function shop(t: TestContext, logs = false, options: ConsumeOptions = {}) {
   const [wire, clock, route] = [new Interceptor(), new ManualClock(), `queue://steps/shop/${randomUUID()}`];
   const [reports, settles] = [[] as FitzEvent[], new EventEmitter()];
   const outcomes = on(settles, 'outcome');
@@ -49,7 +49,7 @@ async function shop(t: TestContext, logs = false) {
   t.after(() => client.close());
   await jobs.configure(route, { firstBackoffMs: 60_000 });
   const id = await jobs.send(route, '', { keepFinishedMs: 60_000 });
-  const consume = (handler: QueueHandler) => queue(client).consume(route, handler, { concurrency: 1 });
+  const consume = (handler: QueueHandler) => queue(client).consume(route, handler, { concurrency: 1, ...options });
   /** Runs a handler for so many deliveries, and returns the last outcome once the broker has it. */
   const run = async (handler: QueueHandler, deliveries = 1): Promise<QueueSettlement> => {
     const consumer = await consume(handler);
@@ -158,6 +158,32 @@ for (const request of ['STEPS', 'SET_STEP', 'AWAIT_STEP']) {
       assert.equal((await record()).attempts, 0);
     });
   }
+}
+
+for (const [ending, completeOnReturn, report] of [
+  ['returns', false, 'fitz.queue.handler_interrupted'],
+  ['returns', true, 'fitz.queue.handler_failed'],
+  ['throws', false, 'fitz.queue.handler_failed'],
+] as const) {
+  test(`a timed-out handler that ${ending} after a rejected step is retried, with ${report}`, async (t) => {
+    const { wire, clock, run, names } = await shop(t, false, { timeoutMs: 200, completeOnReturn });
+    const stored = new Deferred<void>();
+    wire.on(queueSetStep, () => {
+      stored.resolve();
+      return 'drop';
+    });
+    let refused: FitzError | undefined;
+    const settled = run(async (job, _signal) => {
+      await job.step('ship', () => {}).catch(() => {});
+      refused = await failureOf(job.step('refund', assert.fail));
+      if (ending === 'throws') throw refused;
+    });
+    await stored.promise;
+    await clock.pass(requestTimeoutMs);
+    const { outcome, reason } = await settled;
+    assert.deepEqual([outcome, reason], [QueueOutcome.retry, 'handler timed out after 200 ms']);
+    assert.deepEqual([refused?.code, names()], ['handle.stale', [report]]);
+  });
 }
 
 test('a step that succeeds at its second call lets the others begin', async (t) => {

@@ -24,6 +24,7 @@ export interface Claim {
 /** A claim that was granted and has a handle. */
 interface Granted {
   readonly deadline: number;
+  readonly hasHolder: boolean;
   look(): void;
   renewNow(): void;
   close(): void;
@@ -131,11 +132,14 @@ export class Claims implements Service {
     }
   }
 
-  /** Cancels the holds that wait, loses and releases every key, and waits for all releases. */
-  close(reason: FitzError): Promise<unknown> {
+  /**
+   * Cancels the holds that wait, loses and releases the keys, and waits for all releases. With `bare` it leaves the
+   * keys that have a holder.
+   */
+  close(reason: FitzError, which: 'bare' | 'all'): Promise<unknown> {
     this.closing.abort(reason);
     for (const claim of this.asked) this.abandon(claim);
-    for (const key of this.held) key.close();
+    for (const key of this.held) if (which === 'all' || !key.hasHolder) key.close();
     return Promise.all(this.#releases);
   }
 }

@@ -8,6 +8,7 @@ import { needsOf } from '../base/operation.js';
 import { jsonOf } from '../base/stringify.js';
 import { replacesLog } from '../base/telemetry.js';
 import type { Engine } from '../core/engine.js';
+import { Holders } from '../core/holders.js';
 import { copyOf } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { waitOf } from '../core/session.js';
@@ -53,6 +54,10 @@ export class Holding extends Tenure<FitzError, unknown> {
     this.renewed(sent, ttlMs);
   }
 
+  override get logFields(): string {
+    return `route=${quote(this.claim.route)} key=${quoteKey(this.claim.key)}`;
+  }
+
   protected override async send(_ttlMs: number, signal: AbortSignal): Promise<unknown> {
     const session = this.engine.live;
     if (session === undefined) throw failure('conn.lost', 'no session', undefined, 'rejected');
@@ -85,10 +90,9 @@ export class Holding extends Tenure<FitzError, unknown> {
     this.#claims.held.delete(this);
     this.life.abort(lost ?? released);
     if (lost === undefined) return true;
-    const { route, key } = this.claim;
-    this.engine.event({ name: 'fitz.lease.lost', route, error: lost });
+    this.engine.event({ name: 'fitz.lease.lost', route: this.claim.route, error: lost });
     if (!closing && !replacesLog(this.engine.hooks)) {
-      console.warn(`fitz: held key was lost: route=${quote(route)} key=${quoteKey(key)} error=${quote(lost.message)}`);
+      console.warn(`fitz: held key was lost: ${this.logFields} error=${quote(lost.message)}`);
     }
     return true;
   }
@@ -97,7 +101,7 @@ export class Holding extends Tenure<FitzError, unknown> {
   async setValue(value: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
     const { engine, claim } = this;
     this.look();
-    if (this.isOver) throw this.lost ?? failure('handle.stale', 'the held key was released');
+    if (this.isOver) throw this.lost ?? this.cancelled ?? failure('handle.stale', 'the held key was released');
     engine.require(Capability.kvUpdates); // before a large value is uploaded
     const request = { ...claim, verb: KvVerb.put, value, sync: true, wait: waitOf(engine) };
     try {
@@ -110,9 +114,13 @@ export class Holding extends Tenure<FitzError, unknown> {
     }
   }
 
-  /** Loses and releases the key because its client closes. */
-  close(): void {
-    if (this.#end(holdLost(this.claim, 'the client was closed'), true)) void this.#claims.release(this.claim);
+  override cancelHolder(): void {
+    this.cancel(this.claim.route, holdLost(this.claim, 'the client was closed'));
+  }
+
+  override close(): void {
+    const untold = this.cancelled === undefined ? holdLost(this.claim, 'the client was closed') : undefined;
+    if (this.#end(untold, true)) void this.#claims.release(this.claim);
   }
 
   /** Ends the hold at once, and waits for the broker. Every call has the result of the one RELEASE. */
@@ -121,6 +129,7 @@ export class Holding extends Tenure<FitzError, unknown> {
     if (this.#end()) this.#released = this.#claims.release(this.claim);
     if (this.lost !== undefined) throw this.lost;
     if ((await this.#released) === false) throw holdLost(this.claim, 'the key had expired or was written by another');
+    if (this.cancelled !== undefined) throw this.cancelled;
   }
 }
 
@@ -162,34 +171,36 @@ export class HeldKey implements AsyncDisposable {
 
   /** Whether the key is held, released or lost. */
   get state(): LeaseState {
-    this.#holding.look();
-    return this.#holding.state;
+    return this.lost === undefined ? this.#holding.state : 'lost';
   }
 
   /** Time until the key is lost unless it is extended. */
   get remainingMs(): number {
-    return this.#holding.remainingMs;
+    return this.#holding.cancelled === undefined ? this.#holding.remainingMs : 0;
   }
 
   /**
    * Aborts when the hold ends: with an AbortError when the key was released, and otherwise with the error
    * `kv.hold_lost`, also when the client closes. That is before the key can expire, and never waits for the network.
+   *
+   * Reading it tells the client that work runs under the key. A close or drain then aborts the signal, and extends the
+   * key until you release it or the shutdown's time is up. So release the key even if it is lost. In Node, a shutdown
+   * does not wait if it is called from the asynchronous flow that has read the signal.
    */
   get signal(): AbortSignal {
-    this.#holding.look();
-    return this.#holding.life.signal;
+    return this.#holding.engine.service(Holders).watch(this.#holding);
   }
 
   /** The error `kv.hold_lost`, which says how the key was lost. It is undefined when the key was not lost. */
   get lost(): FitzError | undefined {
     this.#holding.look();
-    return this.#holding.lost;
+    return this.#holding.lost ?? this.#holding.cancelled;
   }
 
   /**
    * Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`. It
    * rejects with `kv.hold_lost` if the key was lost, with `handle.stale` if it was released, and with
-   * `conn.unsupported` if the broker lacks the capability kv_updates.
+   * `conn.unsupported` if the broker lacks the capability kv_updates. It still works while a drain waits for the key.
    */
   setValue(value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;
@@ -200,7 +211,7 @@ export class HeldKey implements AsyncDisposable {
   /**
    * Deletes the key. The hold has ended here at once, and the promise waits for the broker, at most for the request
    * timeout; when the signal aborts first, the release continues. It can be called again, and rejects with
-   * `kv.hold_lost` if the key was lost.
+   * `kv.hold_lost` if the key was lost. A key whose signal a shutdown has aborted is deleted before that rejection.
    */
   release(options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;

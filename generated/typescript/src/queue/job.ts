@@ -56,7 +56,6 @@ export interface Workshop {
 /** Why a delivery ends with a snooze: a call was rejected after this error had interrupted a step. */
 interface Postponement {
   readonly cause: unknown;
-  reported: boolean;
 }
 
 /** The start of an arrow function whose parameters have no defaults and no rest. */
@@ -158,15 +157,16 @@ export class Job implements Handling {
 
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
   #returned(): void {
-    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
+    if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
     if (this.#settledBy === 'handler') return;
     const { signalled, completeOnReturn } = this.#shop;
-    if (this.#state === 'running' || !signalled || completeOnReturn) this.#deliver(this.message.completion);
-    else this.#interrupted(this.#life?.signal.reason, true);
+    if (this.#state !== 'running' && signalled && !completeOnReturn) this.#interrupted(this.#life?.signal.reason, true);
+    else if (this.#postponed === undefined) this.#deliver(this.message.completion);
+    else if (this.#state === 'timed out') this.#failByTimeout(); // an overdue job has had its retry
   }
 
   #threw(error: unknown): void {
-    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
+    if (this.#postponed !== undefined && !this.#timedOut) return this.#snooze(this.#postponed);
     if (this.#suspended || this.#waitCancelled) return;
     if (this.#fetching) this.#failFetch(error);
     else if (this.#state === 'running') this.#fail(error, reasonOf(error));
@@ -174,13 +174,19 @@ export class Job implements Handling {
     else if (this.#state === 'cancelled' && this.#settledBy !== 'handler') this.#interrupted(error, false);
   }
 
-  /** Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. */
+  get #timedOut(): boolean {
+    return this.#state === 'timed out' || this.#state === 'overdue';
+  }
+
+  /**
+   * Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. A job that has timed
+   * out is retried instead, or it could time out forever.
+   */
   #snooze(postponed: Postponement): void {
     if (this.#settledBy === undefined) {
       this.#deliver(settlementOf(this.message.delivery, QueueOutcome.snooze, '', BigInt(queueStepPauseMs)));
     }
-    if (!postponed.reported) this.reportFailure(postponed.cause);
-    postponed.reported = true; // an overdue handler may still return
+    this.reportFailure(postponed.cause);
   }
 
   /** Settles a message whose body has not arrived, without using an attempt (T-46). */
@@ -237,9 +243,9 @@ export class Job implements Handling {
   /** Returns the timeout if it fails the attempt, however the handler has ended, and otherwise the handler's error. */
   #failureOf(error: unknown): unknown {
     if (this.#suspended) return undefined;
-    const timedOut = this.#state === 'timed out' || this.#state === 'overdue';
-    const completes = error === undefined && (!this.#shop.signalled || this.#shop.completeOnReturn);
-    return timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
+    const mayComplete = error === undefined && this.#postponed === undefined;
+    const completes = mayComplete && (!this.#shop.signalled || this.#shop.completeOnReturn);
+    return this.#timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
   }
 
   /** Makes fetching a large body the first part of the handler, so that renewals and the timeout cover it. */
@@ -346,7 +352,7 @@ export class Job implements Handling {
   }
 
   postpone(cause: unknown): void {
-    if (this.#settledBy !== 'handler') this.#postponed ??= { cause, reported: false };
+    if (this.#settledBy !== 'handler') this.#postponed ??= { cause };
   }
 
   warn(name: StepWarning, describe: () => string): void {
@@ -437,7 +443,6 @@ export class Job implements Handling {
 
   #failByTimeout(): void {
     if (this.#suspended) return;
-    if (this.#postponed !== undefined) return this.#snooze(this.#postponed);
     const error = this.#timeout();
     if (this.#fetching) this.#failFetch(error);
     else this.#fail(error, error.message);

@@ -1,4 +1,4 @@
-import { Deferred, lookFirst, orAbort } from '../base/clock.js';
+import { Deferred, lookFirst, onAbort, orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { expiry, marginMs } from '../base/expiry.js';
 import { invalid } from '../base/failures.js';
@@ -23,9 +23,12 @@ export abstract class Tenure<Lost extends FitzError, Grant> {
   readonly life: AbortController = new AbortController();
   state: LeaseState = 'held';
   lost: Lost | undefined;
+  /** What a shutdown has told the holder. To the program the tenure is lost, but it is still renewed. */
+  cancelled: Lost | undefined;
   deadline = 0;
 
   readonly #autoRenew: boolean;
+  #holder: AbortController | undefined; // made on first use
   #ttlMs = 0;
   #failures = 0; // of renewals in a row
   #turn: Promise<unknown> = Promise.resolve(); // the last renewal: the deadline of the broker is that of the last one
@@ -38,6 +41,15 @@ export abstract class Tenure<Lost extends FitzError, Grant> {
     lookFirst(this.life.signal, () => this.look());
   }
 
+  /** The route, and the key if there is one, as fields of a log message. */
+  abstract get logFields(): string;
+
+  /** Ends the tenure and sends its RELEASE, because the client closes. A failure is an event. */
+  abstract close(closed: FitzError): void;
+
+  /** Tells the holder that the client closes, unless it has no signal or knows already. */
+  abstract cancelHolder(closed: FitzError): void;
+
   /** Sends one renewal. */
   protected abstract send(ttlMs: number, signal: AbortSignal): Promise<Grant>;
 
@@ -49,6 +61,30 @@ export abstract class Tenure<Lost extends FitzError, Grant> {
 
   /** Ends the tenure at its deadline. */
   protected abstract expired(): void;
+
+  /** The signal that the program sees, which a shutdown aborts before the tenure ends. Reading it makes a holder. */
+  get signal(): AbortSignal {
+    if (this.#holder === undefined) {
+      const holder = new AbortController();
+      lookFirst(holder.signal, () => this.look());
+      onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
+      this.#holder = holder;
+    }
+    return this.#holder.signal;
+  }
+
+  /** Whether the program works under the signal: in the function of `run`, or because it has read a handle's. */
+  get hasHolder(): boolean {
+    return this.#holder !== undefined;
+  }
+
+  /** Aborts the holder's signal as for a loss, and keeps renewing. */
+  protected cancel(route: string, error: Lost): void {
+    if (this.#holder === undefined || this.state !== 'held' || this.cancelled !== undefined) return;
+    this.cancelled = error;
+    this.#holder.abort(error);
+    this.engine.event({ name: 'fitz.lease.lost', route, error });
+  }
 
   /** Sets the times after a request of that instant has succeeded. */
   protected renewed(sent: number, ttlMs: number): void {

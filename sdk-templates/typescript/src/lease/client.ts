@@ -1,6 +1,7 @@
 import { underBoth } from '../base/clock.js';
 import { checkSubject, codeOf, isUnsent, named } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
+import { Holders } from '../core/holders.js';
 import {
   bufferOf,
   type CallOptions,
@@ -91,7 +92,7 @@ export class LeaseClient extends LeaseMethods {
     fn: (lease: Lease, signal: AbortSignal) => Promise<T> | T,
   ): Promise<T> {
     checkOptions(options, acquireOptions, this.#engine);
-    const { holders } = this.#engine.service(LeaseService);
+    const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;
     const waitMs = options?.waitMs ?? acquireDefaults.waitMs;
     const lease = await underBoth(cancelling, options?.signal, (either) =>
@@ -102,8 +103,7 @@ export class LeaseClient extends LeaseMethods {
       throw named('lease.acquire', route, cancelling.reason);
     }
     const held = Lease.heldOf(lease);
-    held.scope();
-    return underBoth(lease.signal, options.signal, async (working) => {
+    return underBoth(held.signal, options.signal, async (working) => {
       try {
         const result = await holders.run(held, () => fn(lease, working));
         if (lease.lost !== undefined) throw lease.lost;

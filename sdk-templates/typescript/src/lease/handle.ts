@@ -1,6 +1,8 @@
-import { lookFirst, onAbort, orAbort, underBoth } from '../base/clock.js';
-import type { LeaseLostError } from '../base/error.js';
+import { orAbort, underBoth } from '../base/clock.js';
+import type { FitzError, LeaseLostError } from '../base/error.js';
 import { failure, leaseLost } from '../base/failures.js';
+import { quote } from '../base/logging.js';
+import { Holders } from '../core/holders.js';
 import { type CallOptions, checkTtl } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { Tenure } from '../core/tenure.js';
@@ -25,13 +27,10 @@ export class Held extends Tenure<LeaseLostError, bigint> {
   /** The program has lost sight of the handle. */
   unseen = false;
   token: bigint;
-  /** What a shutdown has told the function of `run`. To the program the lease is lost, but it is still renewed. */
-  cancelled: LeaseLostError | undefined;
   /** The end of its RELEASE, once that was begun. */
   freed: Promise<void> | undefined;
 
   readonly #leases: LeaseService;
-  #holder: AbortController | undefined; // of the function of `run`
 
   constructor(session: Session, { key, ttlMs, autoRenew }: Terms, token: bigint, sent: number) {
     super(session.engine, autoRenew);
@@ -43,30 +42,16 @@ export class Held extends Tenure<LeaseLostError, bigint> {
     this.renewed(sent, ttlMs);
   }
 
-  /** The signal that the program sees. */
-  get signal(): AbortSignal {
-    return (this.#holder ?? this.life).signal;
+  override get logFields(): string {
+    return `route=${quote(this.key.route)}`;
   }
 
-  /** Whether it is held for the function of `run`. */
-  get scoped(): boolean {
-    return this.#holder !== undefined;
+  override cancelHolder(closed: FitzError): void {
+    this.cancel(this.key.route, leaseLost(this.key.route, 'client_closed', closed));
   }
 
-  /** Gives the program a signal that can abort before the lease ends. */
-  scope(): void {
-    const holder = new AbortController();
-    lookFirst(holder.signal, () => this.look());
-    onAbort(this.life.signal, () => holder.abort(this.life.signal.reason));
-    this.#holder = holder;
-  }
-
-  /** Tells the function of `run`, if there is one, that the client closes. */
-  cancelHolder(closed: unknown): void {
-    if (this.#holder === undefined || this.state !== 'held' || this.cancelled !== undefined) return;
-    this.cancelled = leaseLost(this.key.route, 'client_closed', closed);
-    this.#holder.abort(this.cancelled);
-    this.engine.event({ name: 'fitz.lease.lost', route: this.key.route, error: this.cancelled });
+  override close(closed: FitzError): void {
+    this.release(closed)?.catch(() => {});
   }
 
   override renewNow(): void {
@@ -193,10 +178,13 @@ export class Lease implements AsyncDisposable {
    * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
    * before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
    * session for too long, and never waits for the network (L-95, L-96).
+   *
+   * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
+   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost. In Node, a
+   * shutdown does not wait if it is called from the asynchronous flow that has read the signal.
    */
   get signal(): AbortSignal {
-    this.#held.look();
-    return this.#held.signal;
+    return this.#held.engine.service(Holders).watch(this.#held);
   }
 
   /** How the lease was lost, undefined when it was not. */
@@ -215,7 +203,10 @@ export class Lease implements AsyncDisposable {
     return engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === 'released') throw failure('handle.stale', 'the lease was released');
-      await underBoth(this.signal, signal, (working) => this.#held.renew(ttlMs, working)).catch((error: unknown) => {
+      const held = this.#held;
+      held.look();
+      const ended = held.hasHolder ? held.signal : held.life.signal; // an extension makes no holder
+      await underBoth(ended, signal, (working) => held.renew(ttlMs, working)).catch((error: unknown) => {
         throw this.lost ?? error;
       });
       if (this.lost !== undefined) throw this.lost;
@@ -224,7 +215,8 @@ export class Lease implements AsyncDisposable {
 
   /**
    * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
-   * first, the release goes on. A lease that is released or lost already needs nothing (L-107).
+   * first, the release goes on. It does nothing for a lease that has ended already (L-107). A lease whose signal a
+   * shutdown has aborted has not ended: the shutdown waits for this call.
    */
   release(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#held.session.engine);

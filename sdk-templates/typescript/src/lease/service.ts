@@ -1,5 +1,4 @@
 import { onAbort } from '../base/clock.js';
-import type { FitzError } from '../base/error.js';
 import { codeOf } from '../base/failures.js';
 import { Places } from '../base/places.js';
 import { randomHex } from '../base/random.js';
@@ -11,7 +10,6 @@ import { sdkListParallelMax } from '../gen/bounds.js';
 import { refusals } from '../gen/errors.js';
 import type { LeaseLostReason } from '../gen/names.js';
 import type { Held } from './handle.js';
-import { Holders } from './holders.js';
 import { Keys } from './keys.js';
 
 /** The leases and observers of one client. */
@@ -22,7 +20,6 @@ export class LeaseService implements Service {
   readonly owner: string;
   readonly keys: Keys;
   readonly held: Set<Held> = new Set();
-  readonly holders: Holders = new Holders();
   readonly observers: Set<{ close(): void }> = new Set();
   /** Limits how many observers list at a time (OB-29). */
   readonly listings: Places = new Places(sdkListParallelMax);
@@ -37,12 +34,6 @@ export class LeaseService implements Service {
       for (const lease of this.held) lease.look();
     });
     if (stopLooking !== undefined) onAbort(engine.life, stopLooking);
-  }
-
-  /** Cancels the functions of `run`, and lets no further one start. Their leases are still renewed. */
-  cancelHolders(closed: FitzError): void {
-    this.holders.cancelling.abort(closed);
-    for (const lease of [...this.held]) lease.cancelHolder(closed);
   }
 
   /** Loses the leases of a session (W-35). */

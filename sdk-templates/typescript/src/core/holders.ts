@@ -1,0 +1,96 @@
+// The program's work under leases and held keys, which a shutdown keeps until that work has ended (L-108).
+
+import { Deferred, onAbort } from '../base/clock.js';
+import type { FitzError } from '../base/error.js';
+import { closeScope, enterScope, isInScope, openScope, runInScope, type Scope } from '../base/scope.js';
+import type { Tenure } from './tenure.js';
+
+type Holdable = Tenure<FitzError, unknown>;
+
+/** The function of `run`, or a handle whose signal the program has read. */
+export type HolderKind = 'function' | 'handle';
+
+interface Holder {
+  readonly kind: HolderKind;
+  /** Resolves when the tenure has ended, or when no shutdown may wait for it. */
+  readonly done: Deferred<void>;
+  /** Contains the flows that have read a handle's signal. */
+  readonly readers: Scope | undefined;
+  excused: boolean;
+}
+
+/** The holders of one client. */
+export class Holders {
+  static readonly id = 'holders';
+
+  /** Aborts when a shutdown has begun to cancel the holders. No further function starts. */
+  readonly cancelling: AbortController = new AbortController();
+  readonly #holders: Map<Holdable, Holder> = new Map();
+
+  /** Calls the function that holds a lease. */
+  run<T>(held: Holdable, fn: () => T | PromiseLike<T>): Promise<T> {
+    this.#add(held, 'function');
+    return runInScope(held, fn);
+  }
+
+  /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
+  watch(held: Holdable): AbortSignal {
+    held.look();
+    // After the cancellation the reader may be a listener, which runs in the shutdown's own flow.
+    if (held.state === 'held' && held.cancelled === undefined) {
+      const { readers } = this.#holders.get(held) ?? this.#add(held, 'handle');
+      if (readers !== undefined) enterScope(readers);
+    }
+    return held.signal;
+  }
+
+  #add(held: Holdable, kind: HolderKind): Holder {
+    const readers = kind === 'handle' ? openScope(held) : undefined;
+    const holder = { kind, done: new Deferred<void>(), readers, excused: false };
+    this.#holders.set(held, holder);
+    onAbort(held.life.signal, () => {
+      this.#holders.delete(held);
+      holder.done.resolve();
+      if (readers === undefined) return;
+      readers.owner = undefined; // the flows may live much longer, and must not keep the handle
+      closeScope(readers);
+    });
+    return holder;
+  }
+
+  /** Aborts the signals of all holders, and lets no further function start. Their tenures are still renewed. */
+  cancel(closed: FitzError): void {
+    this.cancelling.abort(closed);
+    for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
+  }
+
+  /** Lets no shutdown wait for the holders from whose flow this is called, because they wait for the shutdown. */
+  excuseCaller(): void {
+    for (const [held, holder] of this.#holders) {
+      if (!isInScope(held)) continue;
+      holder.excused = true;
+      holder.done.resolve();
+    }
+  }
+
+  /** Returns the cancelled holders for which a shutdown waits: those of a kind, or all. */
+  #awaited(kind: HolderKind | undefined): [Holdable, Holder][] {
+    return [...this.#holders].filter(
+      ([held, holder]) => held.cancelled !== undefined && !holder.excused && holder.kind === (kind ?? holder.kind),
+    );
+  }
+
+  /** Waits until the tenures of the awaited holders have ended. Undefined: there is none. */
+  ended(kind?: HolderKind): Promise<unknown> | undefined {
+    const awaited = this.#awaited(kind);
+    return awaited.length === 0 ? undefined : Promise.all(awaited.map(([, { done }]) => done.promise));
+  }
+
+  /** Releases the tenures of the awaited holders. It always logs them, because the process may exit next. */
+  releaseOverdue(closed: FitzError, kind?: HolderKind): void {
+    for (const [held] of this.#awaited(kind)) {
+      console.warn(`fitz: lease is released while its function still runs: ${held.logFields}`);
+      held.close(closed);
+    }
+  }
+}
