@@ -441,13 +441,14 @@ internal static partial class Commands
         return terms with { Wait = Arguments.Time(call.Args.WaitMs, terms.Wait) };
     }
 
-    /// <summary>Keeps a lease and reports its loss.</summary>
-    private static JsonObject Keep(Call call, Lease lease)
+    /// <summary>Keeps a lease and reports its loss. Unless it has a body, it releases it for a shutdown.</summary>
+    private static JsonObject Keep(Call call, Lease lease, bool hasBody = false)
     {
         call.Keep(lease);
         lease.LostToken.Register(() =>
         {
             if (lease.Lost is { } lost) call.Emit("lease.lost", Driver.Describe(lost));
+            if (!hasBody && lease.Lost?.Reason == LeaseLostReason.ClientClosed) _ = lease.DisposeAsync().AsTask();
         });
         return Write(lease);
     }
@@ -476,7 +477,8 @@ internal static partial class Commands
     private static Task RunAsync(Call call) => call.Client.Lease.RunAsync(
         call.Args.Route,
         Ttl(call),
-        (lease, working) => BodyAsync(call, "lease.body", Keep(call, lease), call.Args.Heed ? working : default),
+        (lease, working) =>
+            BodyAsync(call, "lease.body", Keep(call, lease, hasBody: true), call.Args.Heed ? working : default),
         Terms(call),
         call.CancellationToken);
 

@@ -73,6 +73,7 @@ internal static partial class Commands
         held.LostToken.Register(() =>
         {
             if (held.Lost is { } lost) call.Emit("kv.lost", Driver.Describe(lost));
+            if (held.Lost?.InnerException is ConnectionClosedException) _ = held.DisposeAsync().AsTask();
         });
         return new() { ["version"] = Text(held.Version) };
     }

@@ -119,6 +119,10 @@ internal sealed class Fleet(string url, string tokenFile, int number, int client
     private async Task WatchAsync(int index, Lease lease)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_over.Token, lease.LostToken);
+        lease.LostToken.Register(() => // the client's close waits for the release, also after this method has returned
+        {
+            if (lease.Lost?.Reason == LeaseLostReason.ClientClosed) _ = lease.DisposeAsync().AsTask();
+        });
         long from = Now;
         long until = 0;
         for (long at = from; lease.State == LeaseState.Held; at = Now)

@@ -62,12 +62,13 @@ public sealed class InterruptedStepTests : IAsyncLifetime
         _sender.Queue.SendAsync(Jobs, "", new() { MaxAttempts = 1, KeepFinished = Hour });
 
     /// <summary>Runs a handler for a job of one attempt, and returns the job's record after that delivery.</summary>
-    private async Task<QueueJobRecord> DeliverAsync(QueueHandler handler, ulong? sent = null)
+    private async Task<QueueJobRecord> DeliverAsync(
+        QueueHandler handler, ulong? sent = null, ConsumeOptions? options = null)
     {
         ulong id = sent ?? await SendAsync();
         var handled = new Deferred<Task>();
         var started = new Deferred<QueueConsumer>();
-        var options = new ConsumeOptions { Concurrency = 1, Reservation = Hour };
+        options = (options ?? new()) with { Concurrency = 1, Reservation = Hour };
         started.SetResult(await _worker.Queue.ConsumeAsync(Jobs, HandleAsync, options));
         Task drained = await handled.Task.WaitAsync(Patience);
         await drained.WaitAsync(Patience);
@@ -172,6 +173,39 @@ public sealed class InterruptedStepTests : IAsyncLifetime
         Assert.Equal((QueueJobState.Delayed, 0u), (record.State, record.Attempts));
         await _log.NextAsync($"{QueueRequestFailedEvent} {Jobs} queue request failed: message {record.Id}");
         Assert.Equal(0, _log.Count);
+    }
+
+    [Theory]
+    [InlineData("throws", QueueHandlerFailedEvent)]
+    [InlineData("returns", QueueHandlerInterruptedEvent)]
+    [InlineData("returns to complete", QueueHandlerFailedEvent)]
+    [InlineData("outlasts the grace period", QueueHandlerFailedEvent)]
+    public async Task ATimeoutUsesAnAttemptAlthoughAStepWasRejected(string then, string report)
+    {
+        var options = new ConsumeOptions
+        {
+            Timeout = TimeSpan.FromSeconds(1),
+            CompleteOnReturn = then == "returns to complete",
+        };
+        var rejected = new Deferred<FitzException?>();
+        var resume = new Deferred();
+        RejectNext(Operations.QueueSetStep);
+        Task<QueueJobRecord> delivered = DeliverAsync(HandleAsync, options: options);
+        Assert.Equal(ErrorCodes.HandleStale, (await rejected.Task.WaitAsync(Patience))?.Code);
+        await _time.PassAsync(options.Timeout);
+        if (then == "outlasts the grace period") await _time.PassAsync(Defaults.QueueTimeoutGrace);
+        resume.SetResult();
+        QueueJobRecord record = await delivered;
+        Assert.Equal((QueueJobState.Dead, "handler timed out after 1s"), (record.State, record.LastError));
+        await _log.NextAsync($"{report} {Jobs}");
+
+        async Task HandleAsync(QueueMessage job, CancellationToken token)
+        {
+            await job.StepAsync("ship", Done, token).Quietly();
+            rejected.SetResult(await ErrorAsync(() => job.StepAsync("refund", Done, token)));
+            await resume.Task;
+            if (then == "throws") token.ThrowIfCancellationRequested();
+        }
     }
 
     [Theory]

@@ -7,8 +7,8 @@ using static Fitzwire.Tests.Schedules;
 namespace Fitzwire.Tests;
 
 /// <summary>
-/// A shutdown keeps each lease until its function has returned (L-108), with a real broker. The client's clock stands
-/// still unless a test moves it, so no time limit ends a wait by chance.
+/// A shutdown keeps each lease and held key until its work has stopped (L-108), with a real broker. The client's clock
+/// stands still unless a test moves it, so no time limit ends a wait by chance.
 /// </summary>
 public sealed class LeaseShutdownTests : IAsyncLifetime
 {
@@ -116,6 +116,107 @@ public sealed class LeaseShutdownTests : IAsyncLifetime
         await TakeOverAsync(Other);
         await leader.FinishAsync();
         await closed.WaitAsync(Patience);
+    }
+
+    /// <summary>A lease or a held key, whose lost token is read only when a test asks for it.</summary>
+    private sealed record Handle(IAsyncDisposable Held, Func<CancellationToken> ReadToken)
+    {
+        public static async Task<Handle> TakeAsync(FitzClient client, string kind, TimeSpan? ttl = null)
+        {
+            if (kind == "lease")
+            {
+                Lease lease = await client.Lease.AcquireAsync(Other, ttl ?? Ttl);
+                return new(lease, () => lease.LostToken);
+            }
+            HeldKey key = await client.Kv.HoldAsync(Keys, "leader", "", ttl ?? Ttl);
+            return new(key, () => key.LostToken);
+        }
+
+        /// <summary>Reads the token in a flow of its own, and waits for the loss.</summary>
+        public async Task LostAsync() => await Task.Delay(Timeout.Infinite, ReadToken()).Quietly();
+    }
+
+    private static async Task<bool> IsTakenAsync(FitzClient rival, string kind) => kind == "lease"
+        ? (await rival.Lease.QueryAsync(Other)).Held
+        : await rival.Kv.GetEntryAsync(Keys, "leader") is not null;
+
+    [Theory]
+    [InlineData("lease", "close")]
+    [InlineData("lease", "drain")]
+    [InlineData("key", "close")]
+    [InlineData("key", "drain")]
+    [InlineData("key", "signal")]
+    public async Task AHandleWhoseTokenWasReadIsKeptUntilItIsDisposed(string kind, string how)
+    {
+        Handle handle = await Handle.TakeAsync(_client, kind);
+        Task lost = handle.LostAsync();
+        Task ended = ShutDownAsync(_client, how);
+        await lost.WaitAsync(Patience);
+        if (how != "close") await _client.Kv.PutAsync(Keys, "last", "write");
+        Assert.True(await IsTakenAsync(_rival, kind));
+        Assert.False(ended.IsCompleted);
+        await handle.Held.DisposeAsync();
+        Assert.False(await IsTakenAsync(_rival, kind));
+        await ended.WaitAsync(Patience);
+        await _client.Engine.Telemetry.Warned.WaitAsync(Patience);
+        Assert.Equal(how == "signal" ? 1 : 0, _log.Count); // that no worker is running
+    }
+
+    [Theory]
+    [InlineData("lease", "close", 1.25)]
+    [InlineData("lease", "drain", 5)]
+    [InlineData("key", "close", 1.25)]
+    [InlineData("key", "drain", 5)]
+    public async Task AHandleThatIsNeverDisposedIsRenewedAndThenReleasedWithAWarning(
+        string kind, string how, double seconds)
+    {
+        Handle handle = await Handle.TakeAsync(_client, kind, TimeSpan.FromSeconds(2));
+        Task lost = handle.LostAsync();
+        Task ended = ShutDownAsync(_client, how);
+        await lost.WaitAsync(Patience);
+        TimeSpan step = TimeSpan.FromMilliseconds(250);
+        for (TimeSpan passed = default; passed < TimeSpan.FromSeconds(seconds); passed += step)
+        {
+            do Assert.True(await IsTakenAsync(_rival, kind));
+            while (_client.GetStats().Pending > 0); // a renewal
+            Assert.False(ended.IsCompleted);
+            await _time.PassAsync(step);
+        }
+        await ended.WaitAsync(Patience);
+        Assert.False(await IsTakenAsync(_rival, kind));
+        await _log.NextAsync($"{FitzTelemetry.LeaseLostEvent} {(kind == "key" ? Keys : Other)} lease is released");
+    }
+
+    [Theory]
+    [InlineData("lease", "close", true)]
+    [InlineData("lease", "drain", true)]
+    [InlineData("key", "close", true)]
+    [InlineData("key", "signal", true)]
+    [InlineData("key", "close", false)]
+    [InlineData("key", "drain", false)]
+    public async Task AShutdownDoesNotWaitForItsCallersHandleOrAnUnwatchedOne(string kind, string how, bool reads)
+    {
+        Handle handle = await Handle.TakeAsync(_client, kind);
+        if (reads) Assert.False(handle.ReadToken().IsCancellationRequested);
+        await ShutDownAsync(_client, how).WaitAsync(Patience);
+        Assert.True(handle.ReadToken().IsCancellationRequested);
+        Assert.False(await IsTakenAsync(_rival, kind));
+    }
+
+    [Fact]
+    public async Task ATokenThatIsFirstReadDuringADrainIsCancelledAndItsHandleIsKept()
+    {
+        Handle handle = await Handle.TakeAsync(_client, "key");
+        Leader leader = await Leader.StartAsync(_client);
+        Assert.False(leader.Lease.LostToken.IsCancellationRequested); // the drain still waits for the function
+        Task drained = _client.DrainAsync();
+        await leader.CancelledAsync();
+        Assert.True(handle.ReadToken().IsCancellationRequested);
+        await leader.FinishAsync();
+        await _client.Kv.PutAsync(Keys, "last", "write");
+        Assert.True(await IsTakenAsync(_rival, "key"));
+        await handle.Held.DisposeAsync();
+        await drained.WaitAsync(Patience);
     }
 
     [Fact]

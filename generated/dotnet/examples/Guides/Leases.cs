@@ -84,6 +84,7 @@ internal static class Leases
     {
         await Task.Delay(Timeout.Infinite, lease.LostToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (lease.Lost is { } lost) Console.WriteLine($"stop working: {lost.Reason}"); // Expired, Fenced, ...
+        await lease.DisposeAsync(); // a client that shuts down keeps the lease until this call
     }
 
     /// <summary>Remembers the highest token for each route and rejects lower ones.</summary>

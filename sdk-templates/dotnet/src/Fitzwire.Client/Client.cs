@@ -107,6 +107,7 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         new RpcSessions(),
         new Transactions(),
         new Holds(engine),
+        new Holders(engine),
         new Coverage(engine),
         new StaleMessages(),
         new OrderlyClose(engine),
@@ -276,7 +277,9 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     /// <remarks>
     /// A cancelled function of <c>Lease.RunAsync</c> keeps its lease and can use the client until it returns, or until
-    /// the caller cancels. With a token that cannot be cancelled, it has four times the close timeout.
+    /// the caller cancels. With a token that cannot be cancelled, it has four times the close timeout. A lease or held
+    /// key whose <c>LostToken</c> has been read is kept in the same way until it is released or disposed, but with such
+    /// a token only for the close timeout.
     /// </remarks>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
@@ -307,7 +310,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     /// <remarks>
     /// A function of <c>Lease.RunAsync</c> is cancelled, and keeps its lease until it returns. After a quarter of the
-    /// close timeout the lease is released anyway, with a warning. A function that calls this is not awaited.
+    /// close timeout the lease is released anyway, with a warning. A function that calls this is not awaited. A lease
+    /// or held key whose <c>LostToken</c> has been read is kept in the same way, until it is released or disposed.
     /// </remarks>
     public virtual async ValueTask DisposeAsync()
     {

@@ -10,13 +10,14 @@ internal sealed class Shutdown(Engine engine)
 {
     private readonly Clock _clock = engine.Clock;
     private readonly Leases _leases = engine.State<Leases>();
+    private readonly Holders _holders = engine.State<Holders>();
     private readonly HashSet<Worker> _workers = engine.State<RpcSessions>().Workers;
     private readonly Consumers _consumers = engine.State<Consumers>();
     private readonly Outboxes _outboxes = engine.State<Outboxes>();
     private readonly Link _transfers = engine.State<Link>();
     private Task? _closing;
 
-    /// <summary>How long a close waits for cancelled handlers, and for the functions that hold leases.</summary>
+    /// <summary>How long a close waits for cancelled handlers, and for the work under leases and held keys.</summary>
     private TimeSpan Patience => engine.Options.CloseTimeout / 4;
 
     /// <summary>
@@ -59,7 +60,7 @@ internal sealed class Shutdown(Engine engine)
     /// <summary>Closes the client when no call waits for an answer any more.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
-        using IDisposable exempt = _leases.Scopes.ExemptCaller();
+        using IDisposable exempt = _holders.ExemptCaller();
         // Workers and consumers first, because their handlers may need the client.
         var stop = new Life();
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, () => stop.End());
@@ -73,7 +74,8 @@ internal sealed class Shutdown(Engine engine)
             foreach (Task one in drained) await one.Quietly();
         }
         await _clock.OrCancelled(delivered, stop.Token).Quietly();
-        await StopLeaseHoldersAsync(cancellationToken); // before the outboxes, which may get a last message
+        // Before the outboxes, which may get a last message.
+        await StopHoldersAsync(limitsHandles: !cancellationToken.CanBeCanceled, cancellationToken);
         await _outboxes.EmptyAsync(stop.Token).Quietly();
         RejectNewWork();
         engine.SetStatus(ConnState.Draining);
@@ -87,29 +89,32 @@ internal sealed class Shutdown(Engine engine)
         await _clock.OrCancelled(CloseAsync(), cancellationToken);
     }
 
-    /// <summary>Is the step of a drain that stops the functions that hold leases, for a host that stops.</summary>
+    /// <summary>Is the step of a drain that stops the work under leases and keys, for a host that stops.</summary>
     public async Task StopWithHostAsync(CancellationToken cancellationToken)
     {
-        if (_leases.Scopes.IsEmpty) return; // the program may go on using its client
-        using IDisposable exempt = _leases.Scopes.ExemptCaller();
-        await StopLeaseHoldersAsync(cancellationToken);
+        if (_holders.IsEmpty) return; // the program may go on using its client
+        using IDisposable exempt = _holders.ExemptCaller();
+        // A service may dispose its handle only after the host has stopped, which must not use the whole timeout.
+        await StopHoldersAsync(limitsHandles: true, cancellationToken);
     }
 
     /// <summary>
-    /// Cancels the functions that hold leases, and waits for them while they can use the client. The caller's token is
-    /// the time limit, after which the close takes over. Without one they get a multiple of the close timeout (L-108).
+    /// Cancels the work under leases and keys, and waits for it while it can use the client. The caller's token is the
+    /// time limit, after which the close takes over. Without one, functions get a multiple of the close timeout.
+    /// Handles can be limited to the close timeout, because a program may never release one that seems lost (L-108).
     /// </summary>
-    private async Task StopLeaseHoldersAsync(CancellationToken cancellationToken)
+    private async Task StopHoldersAsync(bool limitsHandles, CancellationToken cancellationToken)
     {
-        _leases.Scopes.Cancel();
-        TimeSpan most = Units.Min(engine.Options.CloseTimeout, Clock.Longest) * Defaults.DrainHolderFactor;
-        await _leases.Scopes.WaitAsync(cancellationToken.CanBeCanceled ? null : most, cancellationToken).Quietly();
+        _holders.Cancel();
+        TimeSpan timeout = Units.Min(engine.Options.CloseTimeout, Clock.Longest);
+        TimeSpan? most = cancellationToken.CanBeCanceled ? null : timeout * Defaults.DrainHolderFactor;
+        await _holders.WaitAsync(most, limitsHandles ? timeout : null, cancellationToken).Quietly();
     }
 
     /// <summary>Releases every lease and held key, and ends everything.</summary>
     public Task CloseAsync()
     {
-        _leases.Scopes.ExemptCaller(); // for good, and also if another caller has begun the close
+        _holders.ExemptCaller(); // for good, and also if another caller has begun the close
         return _closing ??= EndAsync();
 
         async Task EndAsync()
@@ -117,15 +122,16 @@ internal sealed class Shutdown(Engine engine)
             FitzException closed = RejectNewWork();
             TimeSpan timeout = engine.Options.CloseTimeout;
             TimeSpan end = _clock.Now + timeout;
-            _leases.Scopes.Cancel();
+            _holders.Cancel();
             Task flushed = _outboxes.CloseAsync(closed);
             // A broker that does not answer gets half of the close timeout for releases and the window.
             if (engine.Latest is { } session)
             {
                 Task confirmed = session.Window.ConfirmAsync(timeout / 2);
                 Task released = ReleaseMessagesAsync(session, timeout / 2);
-                Task freed = ReleaseKeysAsync(closed, timeout / 2);
-                await ReleaseLeasesAsync(session, timeout / 2);
+                Task stopped = _holders.WaitAsync(Patience, null, default);
+                Task freed = ReleaseKeysAsync(closed, stopped, timeout / 2);
+                await ReleaseLeasesAsync(session, closed, stopped, timeout / 2);
                 await freed;
                 await released;
                 await confirmed;
@@ -167,24 +173,24 @@ internal sealed class Shutdown(Engine engine)
     }
 
     /// <summary>Releases the held keys, and cancels the waits for others. It waits at most for that time.</summary>
-    private async Task ReleaseKeysAsync(FitzException closed, TimeSpan most)
+    private async Task ReleaseKeysAsync(FitzException closed, Task holdersStopped, TimeSpan most)
     {
-        Task released = engine.State<Holds>().CloseAsync(closed);
+        Task released = engine.State<Holds>().CloseAsync(closed, holdersStopped);
         if (!released.IsCompleted) await _clock.AtMost(most, released);
     }
 
     /// <summary>
-    /// Releases what a session holds: a bare handle at once, and a function's lease when the function has returned. It
+    /// Releases what a session holds: a lease without work at once, and the others when their work has stopped. It
     /// waits at most for that time, and for the answers no longer than the leases would last.
     /// </summary>
-    private async Task ReleaseLeasesAsync(Session session, TimeSpan most)
+    private async Task ReleaseLeasesAsync(Session session, FitzException closed, Task holdersStopped, TimeSpan most)
     {
-        Held[] leases = [.. _leases.HeldIn(session).Union(_leases.Scopes.Cancelled)];
+        Held[] leases = [.. _leases.HeldIn(session).Union(_holders.Cancelled.OfType<Held>())];
         if (leases.Length == 0) return;
         TimeSpan end = _clock.Now + most;
-        foreach (Held bare in leases.Except(_leases.Scopes.Cancelled)) _ = bare.Release(engine.Closed);
-        await _leases.Scopes.WaitAsync(Patience, default);
-        foreach (Held lease in leases) _ = lease.Release(engine.Closed); // of the functions that called the close
+        foreach (ITenure bare in leases.Except(_holders.Cancelled)) bare.Close(closed);
+        await holdersStopped;
+        foreach (Held lease in leases) lease.Close(closed); // of the work that called the close
         TimeSpan left = Units.Min(leases.Max(lease => lease.Deadline), end) - _clock.Now;
         Task released = Clock.All(leases.Select(lease => lease.Releasing.Quietly()));
         await _clock.AtMost(left, Clock.First(session.Ended.Task, released));

@@ -15,7 +15,8 @@ public static class FitzServices
     /// The client logs to the loggers of the program. The first attempt to connect must succeed for a host to start;
     /// with <see cref="FitzClientOptions.WaitForBroker"/> it starts at once. Further calls configure the same client.
     /// When the host's services have stopped, functions of <c>Lease.RunAsync</c> that still run are cancelled. They
-    /// keep their leases and can use the client until they return, or the host's shutdown timeout is over.
+    /// keep their leases and can use the client until they return, or the host's shutdown timeout is over. So does
+    /// a lease or held key whose <c>LostToken</c> has been read, until it is released or for the close timeout.
     /// </remarks>
     public static IServiceCollection AddFitz(
         this IServiceCollection services, Action<FitzClientOptions>? configure = null)

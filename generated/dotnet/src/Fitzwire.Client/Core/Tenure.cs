@@ -4,12 +4,28 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
+/// <summary>What a shutdown needs of a lease or a held key.</summary>
+internal interface ITenure
+{
+    /// <summary>Is cancelled at the end.</summary>
+    CancellationToken Life { get; }
+
+    /// <summary>Names it in a warning about its loss.</summary>
+    FitzEvent LostEvent { get; }
+
+    /// <summary>Shows the holder the loss of a close. Renewals continue until it is released.</summary>
+    void AnnounceClose(Exception closed);
+
+    /// <summary>Loses and releases it because its client shuts down. False: it had ended.</summary>
+    bool Close(Exception closed);
+}
+
 /// <summary>
 /// The deadline, the renewal timer and the end of something that is held for a time: a lease or a held key (L-95,
 /// L-96). All of it runs on the loop.
 /// </summary>
 /// <typeparam name="TLost">The error that says how it was lost.</typeparam>
-internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
+internal abstract class Tenure<TLost>(Engine engine, bool autoRenew) : ITenure
     where TLost : FitzException
 {
     private readonly Life _life = new();
@@ -33,8 +49,7 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
     /// <summary>Is cancelled at the end.</summary>
     public CancellationToken Life => _life.Token;
 
-    /// <summary>The same for the program, whose callbacks run elsewhere. It may be cancelled earlier.</summary>
-    public CancellationToken LostToken => _lost.Token;
+    public abstract FitzEvent LostEvent { get; }
 
     protected TimeSpan Ttl { get; private set; }
 
@@ -52,6 +67,20 @@ internal abstract class Tenure<TLost>(Engine engine, bool autoRenew)
         Look();
         return read();
     });
+
+    /// <summary>
+    /// Returns the program's form of <see cref="Life"/>, whose callbacks run elsewhere and which may be cancelled
+    /// earlier. From then on a shutdown waits for the program to release (L-108). Any thread can call it.
+    /// </summary>
+    public CancellationToken WatchLoss() => Read(() =>
+    {
+        engine.State<Holders>().Watch(this);
+        return _lost.Token;
+    });
+
+    public abstract void AnnounceClose(Exception closed);
+
+    public abstract bool Close(Exception closed);
 
     /// <summary>Loses it because its deadline has passed, unless it has ended.</summary>
     protected abstract void Expire();

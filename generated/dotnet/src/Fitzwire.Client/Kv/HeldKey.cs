@@ -56,7 +56,13 @@ public class HeldKey : IAsyncDisposable
     /// Is cancelled when the key is lost or released. That is before its time can be over in the broker, and never
     /// waits for the network. If another client writes the key, the next extension finds that out.
     /// </summary>
-    public virtual CancellationToken LostToken => Hold.Read(() => Hold.LostToken);
+    /// <remarks>
+    /// Once this has been read, a drain or a close of the client cancels the token and keeps the key until you
+    /// release or dispose it, so do that when your work has stopped. When the shutdown's time is up, the key is
+    /// released with a warning. A shutdown does not wait for the key if the method that read the token calls it,
+    /// directly or through code that it calls or starts afterwards.
+    /// </remarks>
+    public virtual CancellationToken LostToken => Hold.WatchLoss();
 
     /// <summary>The error <c>kv.hold_lost</c>, which says why the key was lost. It is null if it was not.</summary>
     public virtual FitzException? Lost => Hold.Read(() => Hold.Lost);
@@ -77,7 +83,8 @@ public class HeldKey : IAsyncDisposable
 
     /// <summary>
     /// Deletes the key if it is still held, and otherwise fails with <c>kv.hold_lost</c>. The hold has ended here at
-    /// once; when the caller cancels, the release continues. Further calls have the result of the first.
+    /// once; when the caller cancels, the release continues. Further calls have the result of the first. A key that
+    /// was lost to a shutdown of the client is deleted, and the call still fails with <c>kv.hold_lost</c>.
     /// </summary>
     public virtual Task ReleaseAsync(CancellationToken cancellationToken = default) => Hold.Engine.OperationAsync(
         Operations.KvRelease, Route, () => Hold.Engine.Clock.OrCancelled(Hold.ReleaseAsync(), cancellationToken));

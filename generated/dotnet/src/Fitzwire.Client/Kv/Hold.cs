@@ -31,7 +31,8 @@ internal sealed class Holds(Engine engine) : Service
     /// <summary>Ends when the client begins to close, while its session can still carry CANCEL and RELEASE.</summary>
     public Life Accepting { get; } = new();
 
-    public override TimeSpan TimeLeft => Held.Count == 0 ? base.TimeLeft : Held.Min(hold => hold.Remaining);
+    public override TimeSpan TimeLeft =>
+        Held.Count == 0 ? base.TimeLeft : Held.Min(hold => hold.Deadline) - engine.Clock.Now;
 
     public override IEnumerable<ushort> PushTypes => [Messages.KvPermanent.Type];
 
@@ -108,10 +109,15 @@ internal sealed class Holds(Engine engine) : Service
         }
     }
 
-    /// <summary>Cancels the attempts, releases the keys, and waits for the broker's answers.</summary>
-    public async Task CloseAsync(Exception closed)
+    /// <summary>
+    /// Cancels the attempts, releases the keys, and waits for the broker's answers. A key with cancelled work is kept
+    /// until that work releases it, or the wait for the holders has ended.
+    /// </summary>
+    public async Task CloseAsync(Exception closed, Task holdersStopped)
     {
         Accepting.End(closed);
+        foreach (ITenure bare in Held.Except(engine.State<Holders>().Cancelled).ToArray()) bare.Close(closed);
+        await holdersStopped;
         foreach (Hold hold in Held.ToArray()) hold.Close(closed);
         while (_running.FirstOrDefault(task => !task.IsCompleted) is { } running) await running.Quietly();
     }
@@ -122,6 +128,7 @@ internal sealed class Hold : Tenure<FitzException>
 {
     private readonly Holds _holds;
     private FitzException? _failure; // of the latest EXTEND
+    private FitzException? _closeLoss; // the loss that a shutdown has announced
     private Task<bool>? _released;
 
     public Hold(Engine engine, Claim claim, ulong version, TimeSpan ttl, TimeSpan sent)
@@ -137,6 +144,8 @@ internal sealed class Hold : Tenure<FitzException>
     public Claim Claim { get; }
 
     public ulong Version { get; }
+
+    public override FitzEvent LostEvent => Claim.Event(FitzTelemetry.LeaseLostEvent);
 
     protected override void Renew() => _ = ExtendAsync();
 
@@ -172,7 +181,7 @@ internal sealed class Hold : Tenure<FitzException>
 
     protected override void Expire()
     {
-        if (State != LeaseState.Held) return;
+        if (Life.IsCancellationRequested) return;
         End(LostError("no extension was confirmed before the deadline", _failure));
         ReleaseAfterMargin(() => _holds.ReleaseAsync(Claim));
     }
@@ -184,7 +193,7 @@ internal sealed class Hold : Tenure<FitzException>
         if (lost is null) return true;
         FitzEvent happened = Claim.Event(FitzTelemetry.LeaseLostEvent, lost);
         Engine.Event(happened);
-        if (!_holds.Accepting.IsOver) Engine.Telemetry.Warn(happened, "held key was lost"); // else the client closes
+        if (lost != _closeLoss) Engine.Telemetry.Warn(happened, "held key was lost");
         return true;
     }
 
@@ -207,19 +216,33 @@ internal sealed class Hold : Tenure<FitzException>
         }
     }
 
-    /// <summary>Releases the key once, and throws if it was lost.</summary>
+    /// <summary>Releases the key once, and throws if it was lost, also to a shutdown that has kept it.</summary>
     public async Task ReleaseAsync()
     {
         Look();
+        if (Release() && Lost is not null) await _released!.Quietly();
         if (Lost is { } lost) throw lost;
-        if (End(null)) _released = _holds.ReleaseAsync(Claim);
         if (!await _released!) throw LostError("the key had expired, or another client had written or removed it");
     }
 
-    /// <summary>Loses and releases the key because its client closes.</summary>
-    public void Close(Exception closed)
+    public override void AnnounceClose(Exception closed)
     {
-        if (End(LostError("the client was closed", closed))) _ = _holds.ReleaseAsync(Claim);
+        _closeLoss ??= LostError("the client was closed", closed);
+        Announce(_closeLoss);
+    }
+
+    public override bool Close(Exception closed)
+    {
+        AnnounceClose(closed);
+        return Release();
+    }
+
+    /// <summary>Ends the hold and sends RELEASE. False: it had ended.</summary>
+    private bool Release()
+    {
+        if (!End(Lost)) return false;
+        _released = _holds.ReleaseAsync(Claim);
+        return true;
     }
 
     private FitzException LostError(string why, Exception? cause = null) =>

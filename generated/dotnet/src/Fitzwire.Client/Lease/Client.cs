@@ -118,7 +118,7 @@ public partial class LeaseClient
         AcquireOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        Before(() => _engine?.Loop.Do(_engine.State<Leases>().Scopes.ThrowIfClosed));
+        Before(() => _engine?.Loop.Do(_engine.State<Holders>().ThrowIfClosed));
         Lease lease = await AcquireAsync(route, ttl, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         await using ConfiguredAsyncDisposable release = lease.ConfigureAwait(Loop.IsCurrent);
         var working = new CancellationTokenSource(); // not disposed: the body may have passed its token on

@@ -22,6 +22,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private bool _watched;
     private bool _held = true; // the reservation is to be renewed
     private bool _timedOut; // the timeout has cancelled the handler, and is not reported yet
+    private bool _exceededTimeout; // the same, but it stays set after the report
     private bool _settled; // an outcome was sent
     private bool _decided; // the handler has chosen an outcome, or has returned
 
@@ -40,8 +41,14 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>How its steps have ended. It is made on first use, on the loop.</summary>
     public StepHistory Steps => _steps ??= new(this, consumer.Reporter);
 
-    /// <summary>Why the outcome is a snooze, whatever the handler does. Null: the handler decides.</summary>
+    /// <summary>Why the handler cannot choose the outcome. Null: it can.</summary>
     private FitzException? Rejection => _steps?.Rejection;
+
+    /// <summary>
+    /// Whether the outcome is a snooze. A timeout still uses an attempt, or a job that always times out would run
+    /// forever.
+    /// </summary>
+    private bool IsPostponed => Rejection is not null && !_exceededTimeout;
 
     private Engine Engine => consumer.Engine;
 
@@ -90,6 +97,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             Engine.Telemetry.BeginJob(message.Route, message.Headers, message.Id, message.Attempt);
         Action finish = Succeeded;
         Exception? failure = null;
+        Exception? thrown = null;
         try
         {
             if (IsUnfetched) // in the handler's slot, so renewals and the timeout apply
@@ -106,6 +114,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         }
         catch (Exception error)
         {
+            thrown = error;
             failure = TimeoutOr(error);
             string reason = ReasonOf(error);
             finish = _working.IsCancellationRequested ? () => Interrupted(error) : () => Failed(error, reason);
@@ -114,7 +123,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
         Engine.Loop.Post(() =>
         {
-            if (Rejection is not null) finish = Postpone;
+            if (IsPostponed) finish = Postpone;
+            else if (Rejection is not null && finish != Unconfirmed) finish = () => Interrupted(thrown ?? Rejection);
             if (reservation.IsWaiting) Release();
             else if (!reservation.IsSuspended) finish();
             _decided = true;
@@ -288,7 +298,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         _decided = true;
         Lost(null);
-        if (Rejection is null) Interrupted(error);
+        if (!IsPostponed) Interrupted(error);
     }
 
     /// <summary>
@@ -355,7 +365,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Cancels the handler. Renewals continue during the grace period.</summary>
     private void TimeOut()
     {
-        _timedOut = true;
+        _timedOut = _exceededTimeout = true;
         _retryReason = string.Create(CultureInfo.InvariantCulture, $"handler timed out after {Timeout.TotalSeconds}s");
         _ = _working.CancelAsync();
         StartGrace();
@@ -363,7 +373,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     private void StartGrace() => _limit = Engine.Clock.After(Defaults.QueueTimeoutGrace, () =>
     {
-        if (Rejection is not null) Snooze();
+        if (IsPostponed) Snooze();
         else if (_timedOut) FailedByTimeout(null);
         consumer.Overdue.Add(this);
     });

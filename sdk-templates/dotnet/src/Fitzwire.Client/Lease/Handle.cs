@@ -54,7 +54,13 @@ public class Lease : IAsyncDisposable
     /// because the ttl is over or because it has heard nothing of the session for too long, and never waits for the
     /// network (L-95, L-96).
     /// </summary>
-    public virtual CancellationToken LostToken => Look(held => held.LostToken);
+    /// <remarks>
+    /// Once this has been read, a drain or a close of the client cancels the token and keeps the lease until you
+    /// release or dispose it, so do that when your work has stopped. When the shutdown's time is up, the lease is
+    /// released with a warning. A shutdown does not wait for the lease if the method that read the token calls it,
+    /// directly or through code that it calls or starts afterwards.
+    /// </remarks>
+    public virtual CancellationToken LostToken => Held.WatchLoss();
 
     /// <summary>
     /// Cancels a source at the instant at which the lease ends. One that is linked to <see cref="LostToken"/> would
@@ -63,10 +69,10 @@ public class Lease : IAsyncDisposable
     internal void CancelAtEnd(CancellationTokenSource source) =>
         (_held?.Life ?? LostToken).UnsafeRegister(state => _ = source.CancelAsync(), null);
 
-    /// <inheritdoc cref="LeaseScopes.Enter"/>
+    /// <inheritdoc cref="Holders.Enter"/>
     internal void EnterScope(CancellationTokenSource working)
     {
-        if (_held is not null) Engine.State<Leases>().Scopes.Enter(_held, working);
+        if (_held is not null) Engine.State<Holders>().Enter(_held, working);
     }
 
     /// <summary>How the lease was lost, null when it was not.</summary>
@@ -96,7 +102,8 @@ public class Lease : IAsyncDisposable
 
     /// <summary>
     /// Ends the lease. It has ended here at once, and the task waits for the answer of the broker; when the caller
-    /// cancels first, the release goes on. A lease that is released or lost already needs nothing (L-107).
+    /// cancels first, the release goes on. A lease that is released or lost already needs nothing (L-107), unless it
+    /// was lost to a shutdown of the client, which waits for this call.
     /// </summary>
     public virtual Task ReleaseAsync(CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseRelease, Route, async () =>

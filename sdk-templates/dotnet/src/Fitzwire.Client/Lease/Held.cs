@@ -23,6 +23,8 @@ internal sealed class Held : Tenure<LeaseLostException>
 
     public ulong Token { get; private set; }
 
+    public override FitzEvent LostEvent => new(FitzTelemetry.LeaseLostEvent, Key.Route);
+
     /// <summary>The program has lost sight of the handle.</summary>
     public bool Unseen { get; set; }
 
@@ -136,14 +138,18 @@ internal sealed class Held : Tenure<LeaseLostException>
         ReleaseAfterMargin(FreeAsync);
     }
 
-    /// <summary>Shows the holder the loss of a close. Renewals continue until the lease is released.</summary>
-    public void AnnounceClose(Exception closed) =>
+    public override void AnnounceClose(Exception closed) =>
         Announce(Failures.LeaseLost(Key.Route, LeaseLostReason.ClientClosed, closed));
 
-    /// <summary>Releases the lease, also because the client is closed. Null: it had ended.</summary>
-    public Task? Release(Exception? closed = null)
+    public override bool Close(Exception closed)
     {
-        if (closed is not null) AnnounceClose(closed);
+        AnnounceClose(closed);
+        return Release()?.Quietly() is not null;
+    }
+
+    /// <summary>Releases the lease. Null: it had ended.</summary>
+    public Task? Release()
+    {
         if (!End(Lost)) return null;
         Releasing = FreeAsync();
         return Releasing;

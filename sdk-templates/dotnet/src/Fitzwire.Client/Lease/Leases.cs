@@ -13,8 +13,6 @@ internal sealed class Leases(Engine engine) : Service
     /// <summary>Until they are released or lost.</summary>
     public HashSet<Held> Held { get; } = [];
 
-    public LeaseScopes Scopes { get; } = new(engine);
-
     public HashSet<Observer> Observers { get; } = [];
 
     /// <summary>Acquires that are under way or wait in a line.</summary>

@@ -13,7 +13,7 @@ internal sealed class StepHistory(Job job, Reporter reporter)
     private readonly HashSet<string> _returned = [];
     private readonly HashSet<string> _failed = []; // their functions have not succeeded since
 
-    /// <summary>The error of the first call that was rejected. From then on the outcome is a snooze.</summary>
+    /// <summary>The error of the first call that was rejected. From then on the SDK chooses the outcome.</summary>
     public FitzException? Rejection { get; private set; }
 
     /// <summary>Throws if another step was interrupted, or a call has been rejected for that.</summary>
