@@ -5,11 +5,11 @@ use std::sync::Arc;
 use crate::base::clock::Finally;
 use crate::base::error::{Error, closed};
 use crate::core::engine::Engine;
+use crate::core::scopes::{Scopes, Shutdown};
 use crate::core::session::Session;
 use crate::generated::names::ConnState;
 use crate::kv::holding::Holds;
 use crate::lease::release::release_all;
-use crate::lease::scopes::{Scopes, Shutdown};
 use crate::lease::service::Leases;
 use crate::queue::closing::announce_close;
 use crate::queue::outbox::Outboxes;
@@ -60,7 +60,7 @@ pub(crate) async fn drain(engine: &Engine) {
     }
     consumers.running.closed().await;
     scopes.cancel(Shutdown::Drain); // after the handlers, which may hold leases; before the outboxes it may fill
-    scopes.wait(engine, Shutdown::Drain).await;
+    scopes.wait_in_drain(engine).await;
     engine.state::<Outboxes>().empty().await;
     refuse(engine);
     engine.set_status(ConnState::Draining, None);

@@ -10,6 +10,7 @@ use crate::base::pattern::Grammar;
 use crate::core::method::{encode_route, unless_zero};
 use crate::core::options::options;
 use crate::durable::headers::encode_headers;
+use crate::durable::rejected_parent::check_parent;
 use crate::generated::commit::{
     CommitFence, CommitFile, CommitParent, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartIncrement,
     CommitPartInsert, CommitPartPut, CommitPartRemove, CommitPartSend,
@@ -243,6 +244,7 @@ impl Commit {
         let index = |index| u32::try_from(index).map_err(|_| invalid(format!("after: no part has the index {index}")));
         let parent = |of: QueueParent| CommitParent { route: of.route, id: of.id, step: of.step, ..Default::default() };
         self.with_part(&routes::QUEUE, route.as_ref(), |route| {
+            options.parent.as_ref().map_or(Ok(()), |parent| check_parent(&parent.step))?;
             Ok(CommitPart::Send(CommitPartSend {
                 route,
                 after: unless_zero(options.after.into_iter().map(index).collect::<Result<_, _>>()?),

@@ -14,6 +14,7 @@ mod pipe;
 #[cfg(feature = "quic")]
 mod quic;
 pub(crate) mod registration;
+pub(crate) mod scopes;
 pub(crate) mod service;
 pub(crate) mod session;
 mod session_heartbeat;

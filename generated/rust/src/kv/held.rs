@@ -18,6 +18,7 @@ use crate::base::operation::Request;
 use crate::core::engine::Open;
 use crate::core::method::whole_millis;
 use crate::core::options::{check_range, options};
+use crate::core::scopes::Scopes;
 use crate::core::tenure::Tenure;
 use crate::generated::bounds::KV_HOLD_MS_MAX;
 use crate::generated::errors::Code;
@@ -134,7 +135,7 @@ struct Owner {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        self.tenure.release(None);
+        self.tenure.release();
     }
 }
 
@@ -180,9 +181,13 @@ impl HeldKey {
     /// Waits until the hold has ended, and returns how it was lost, or None if it was released. A loss comes before the
     /// broker can let the key expire, and never waits for the network. A write by another client is noticed at the next
     /// extension. Any number of tasks can wait, also without the handle.
+    ///
+    /// A close or drain that finds this future pending, that is polled and not dropped, reports the loss but keeps
+    /// renewing until the handle is released or dropped. So the next holder cannot start during the last writes. A
+    /// drain waits for that for the close timeout, and a close for a quarter of it; then a warning is logged. A handle
+    /// without such a future is released without waiting.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
-        let tenure = Arc::clone(&self.0.tenure);
-        async move { tenure.ended().await.lost }
+        Arc::clone(&self.0.tenure).watch()
     }
 
     /// Changes the key's value and keeps the hold. It returns once that is durable.
@@ -212,13 +217,14 @@ impl HeldKey {
     ///
     /// # Errors
     ///
-    /// `kv.hold_lost` if the key was lost, or the error of the request. The broker deletes the key at the latest when
-    /// its ttl is over.
+    /// `kv.hold_lost` if the key was lost, also to a shutdown that [waits for this release](Self::ended), or the error
+    /// of the request. The broker deletes the key at the latest when its ttl is over.
     pub async fn release(&self) -> Result<(), Error> {
         let tenure = &self.0.tenure;
         let run = async {
             tenure.look();
-            tenure.release(None);
+            tenure.engine.state::<Scopes>().release_cancelled(tenure).await;
+            tenure.release();
             match tenure.lost() {
                 Some(lost) => Err(lost),
                 None => tenure.freed.wait().await,

@@ -3,14 +3,13 @@
 //! The task that takes a key, keeps it alive and releases it (K-39). None of that waits for the program.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::watch;
 
 use crate::base::clock::{Finally, random};
-use crate::base::error::{Error, failure};
+use crate::base::error::{Error, closed, failure};
 use crate::base::expiry::expiry;
 use crate::base::logging::{held_key_lost, key_permanent};
 use crate::base::mutex::lock;
@@ -18,11 +17,12 @@ use crate::base::operation::{Message, Request};
 use crate::base::telemetry::key_event;
 use crate::core::engine::Engine;
 use crate::core::method::whole_millis;
+use crate::core::scopes::Scopes;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::core::session_io::decode;
 use crate::core::session_requests::Follow;
-use crate::core::tenure::Tenure;
+use crate::core::tenure::{End, Loss, Tenure};
 use crate::durable::writing::writer_wait;
 use crate::generated::bounds::KV_WAIT_MS_MAX;
 use crate::generated::defaults::{LOST_MARGIN_MIN, RETRY_BACKOFF};
@@ -57,7 +57,7 @@ impl Service for Holds {
 
     fn time_left(&self) -> Duration {
         let held: Vec<_> = lock(&self.held).values().cloned().collect(); // a tenure may end when it is asked
-        held.iter().map(|tenure| tenure.remaining()).min().unwrap_or(Duration::MAX)
+        held.iter().map(|tenure| tenure.time_left()).min().unwrap_or(Duration::MAX)
     }
 }
 
@@ -199,9 +199,13 @@ impl Holding {
             return Err(failure(Code::RequestTimeout, "the key was granted, but the reply took longer than its ttl"));
         }
         let (route, key, failed) = (self.request.route.clone(), self.request.key.clone(), Arc::clone(&self.failed));
-        let expired =
-            move || lost(&route, &key, "no extension was confirmed before the deadline", lock(&failed).clone());
-        Ok((version, Tenure::new(&self.engine, None, sent, ttl, expired)))
+        let describe = move |loss| match loss {
+            Loss::Expired => {
+                lost(&route, &key, "no extension was confirmed before the deadline", lock(&failed).clone())
+            }
+            Loss::Closed(_) => lost(&route, &key, "the client was closed", None),
+        };
+        Ok((version, Tenure::new(&self.engine, None, &self.request.route, sent, ttl, describe)))
     }
 
     /// Extends the key until its tenure ends, and then releases it. It reports the events of a lease.
@@ -210,24 +214,33 @@ impl Holding {
         let held = &engine.state::<Holds>().held;
         lock(held).insert(self.request.holder, Arc::clone(tenure));
         let listed = Finally(|| drop(lock(held).remove(&self.request.holder)));
-        let closed = AtomicBool::new(false);
+        let scopes = engine.state::<Scopes>();
         // A guard, because a program that returns from `main` at the loss drops this task before it runs again.
         let logged = Finally(|| {
-            if let Some(lost) = tenure.end.get().and_then(|end| end.lost) {
-                held_key_lost(route, key, &lost, closed.load(Ordering::Relaxed));
+            if let Some(End { lost: Some(lost), release }) = tenure.end.get() {
+                let closed = release == Some(Duration::ZERO); // only a shutdown releases a lost key at once
+                held_key_lost(route, key, &lost, closed);
             }
         });
+        let close = async {
+            tokio::select! {
+                biased;
+                () = scopes.release_due(tenure) => {}
+                _ = engine.ended.wait() => {}
+            }
+        };
         tokio::select! {
             biased;
             _ = tenure.ended() => {}
-            () = engine.closing.wait() => {
-                closed.store(true, Ordering::Relaxed);
-                tenure.release(Some(lost(route, key, "the client was closed", None)));
+            () = close => {
+                tenure.cancel(closed());
+                tenure.release();
             }
             () = self.extend_on(tenure) => {}
         }
         drop(listed);
         let end = tenure.ended().await;
+        scopes.tenure_ended(tenure);
         drop(logged);
         if end.lost.is_some() {
             engine.event_counter().add(name::LEASE_LOST, 0);

@@ -9,7 +9,6 @@ use super::acquire::{Key, Terms, Turn, grant};
 use super::handle::Lease;
 use super::list::{LeaseChange, ListOptions, Listing, Pager};
 use super::observer::{InventoryObserver, ObserveOptions};
-use super::scopes::Scopes;
 use super::service::Leases;
 use crate::base::channel::{Queue, Updates};
 use crate::base::error::{Error, closed, invalid, subscription_lost};
@@ -18,6 +17,7 @@ use crate::base::telemetry::event;
 use crate::core::engine::Open;
 use crate::core::options::{check_owner, check_seconds, check_ttl, options};
 use crate::core::registration::Watcher;
+use crate::core::scopes::Scopes;
 use crate::core::spans::EventCounter;
 use crate::core::subscription::SubscribeOptions;
 use crate::generated::defaults::ACQUIRE_WAIT;
@@ -127,9 +127,9 @@ impl LeaseClient {
     /// lease is lost, unless it has [`finish_work`](AcquireOptions::finish_work).
     ///
     /// A client that closes or drains reports the lease as lost, but renews it until the work has returned or was
-    /// dropped. After a quarter of the close timeout it releases the lease anyway, and logs a warning. During a drain
-    /// the work can still use the client. A close or drain that the work itself awaits does not wait for it, unless it
-    /// runs in a spawned task.
+    /// dropped. A close waits for a quarter of the close timeout, and a drain for four times the close timeout. Then
+    /// the lease is released anyway, with a warning. During a drain the work can still use the client. A close or drain
+    /// that the work itself awaits does not wait for it, unless it runs in a spawned task.
     ///
     /// # Errors
     ///
@@ -144,7 +144,7 @@ impl LeaseClient {
         let (route, engine, finish_work) = (route.as_ref(), self.0.engine(), options.finish_work);
         let scopes = engine.state::<Scopes>();
         let lease = self.acquire_unless(route, options, scopes.cancelled.wait()).await?;
-        let scope = scopes.enter(lease.held(), finish_work);
+        let scope = scopes.enter(lease.tenure(), finish_work);
         let scope = scope.map_err(|error| error.named(operation::LEASE_ACQUIRE, route))?;
         let lost = async { if finish_work { None } else { lease.ended().await } };
         let result = tokio::select! {
@@ -158,8 +158,8 @@ impl LeaseClient {
         };
         let _ = lease.release().await; // a failure is an event
         drop(scope);
-        if lease.held().is_cancelled() {
-            let _ = lease.held().freed().await;
+        if lease.tenure().is_cancelled() {
+            let _ = lease.tenure().freed.wait().await;
             scopes.flushed(engine).await;
         }
         result

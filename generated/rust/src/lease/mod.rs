@@ -9,6 +9,5 @@ pub(crate) mod inventory;
 pub(crate) mod list;
 pub(crate) mod observer;
 pub(crate) mod release;
-pub(crate) mod scopes;
 pub(crate) mod selector;
 pub(crate) mod service;

@@ -102,12 +102,17 @@ async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
     Ok(Value::Null)
 }
 
-/// Keeps a held key and reports its loss.
+/// Keeps a held key and reports its loss. A shutdown then waits for its release.
 fn keep_held_key(call: &Call, held: HeldKey) -> Value {
     let (ended, events) = (held.ended(), call.clone());
     tokio::spawn(async move {
         if let Some(lost) = ended.await {
             events.emit("kv.lost", describe_error(&lost));
+            if lost.text().ends_with("the client was closed")
+                && let Ok(Handle::HeldKey(held)) = events.handle(&events.name)
+            {
+                let _ = held.release().await;
+            }
         }
     });
     let written = json!({ "version": held.version().to_string() });

@@ -18,7 +18,11 @@ pub async fn run(client: &Client) -> Result {
     subscribe(client).await?;
     observe(client).await?;
     let last = client.lease().acquire("lease://acme/renderers/1", AcquireOptions::ttl(Duration::from_secs(30))).await?;
-    tokio::join!(await_loss(&last), client.close());
+    let lead = async {
+        await_loss(&last).await;
+        last.release().await // the close waits for this
+    };
+    tokio::join!(lead, client.close()).0?;
     Ok(())
 }
 

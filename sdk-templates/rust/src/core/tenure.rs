@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 use super::engine::Engine;
+use super::scopes::Scopes;
 use super::session::Session;
 use crate::base::clock::Once;
 use crate::base::error::Error;
@@ -43,15 +44,26 @@ pub(crate) struct End {
     pub release: Option<Duration>,
 }
 
+/// A loss that the client decides, and not the broker.
+pub(crate) enum Loss {
+    /// The deadline has passed.
+    Expired,
+    /// The client shuts down, with this error.
+    Closed(Error),
+}
+
 pub(crate) struct Tenure {
     pub engine: Arc<Engine>,
+    pub route: String,
     /// The session that it ends with, unless it outlasts sessions.
     session: Option<Arc<Session>>,
-    /// Makes the error of a loss at the deadline.
-    expired: Box<dyn Fn() -> Error + Send + Sync>,
+    /// Makes the error of a loss.
+    describe: Box<dyn Fn(Loss) -> Error + Send + Sync>,
     times: Mutex<Times>,
     /// The times have changed.
     moved: Notify,
+    /// Happens when a shutdown signals this loss to the program. The tenure continues until it is released.
+    cancelled: Once<Error>,
     pub end: Once<End>,
     /// Happens when the broker has answered the release, or will not.
     pub freed: Once<Result<(), Error>>,
@@ -62,16 +74,19 @@ impl Tenure {
     pub fn new(
         engine: &Arc<Engine>,
         session: Option<Arc<Session>>,
+        route: &str,
         sent: Duration,
         ttl: Duration,
-        expired: impl Fn() -> Error + Send + Sync + 'static,
+        describe: impl Fn(Loss) -> Error + Send + Sync + 'static,
     ) -> Self {
         Self {
             engine: Arc::clone(engine),
             session,
-            expired: Box::new(expired),
+            route: route.to_owned(),
+            describe: Box::new(describe),
             times: Mutex::new(Times::after(engine, sent, ttl)),
             moved: Notify::new(),
+            cancelled: Once::new(),
             end: Once::new(),
             freed: Once::new(),
         }
@@ -112,6 +127,17 @@ impl Tenure {
             self.end.get().map_or_else(|| timed.as_mut().poll(context), Poll::Ready)
         })
         .await
+    }
+
+    /// Waits for the program until the tenure has ended or is cancelled, and returns how it was lost. A shutdown that
+    /// finds this pending waits for the program's release (L-108).
+    pub async fn watch(self: Arc<Self>) -> Option<Error> {
+        let _watched = self.engine.state::<Scopes>().watch(&self);
+        tokio::select! {
+            biased;
+            end = self.ended() => end.lost,
+            _ = self.cancelled.wait() => self.lost(),
+        }
     }
 
     /// Runs a renewal, and moves the times by its result. A failure does not end the tenure, the deadline does, unless
@@ -160,7 +186,7 @@ impl Tenure {
         if self.now() >= deadline {
             // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline.
             // The margin is the program's, to end its work before others begin.
-            self.end.set(End { lost: Some((self.expired)()), release: Some(margin(ttl)) });
+            self.end.set(End { lost: Some((self.describe)(Loss::Expired)), release: Some(margin(ttl)) });
         }
     }
 
@@ -169,14 +195,25 @@ impl Tenure {
         self.end.set(End { lost: Some(lost), release: None });
     }
 
-    /// Ends the tenure with a release. With an error it counts as lost, because the program has not asked for that.
-    pub fn release(&self, lost: Option<Error>) {
-        self.end.set(End { lost, release: Some(Duration::ZERO) });
+    /// Tells the program that the tenure is lost because the client shuts down. It is still renewed.
+    pub fn cancel(&self, closed: Error) {
+        self.cancelled.set((self.describe)(Loss::Closed(closed)));
+    }
+
+    pub fn is_cancelled(&self) -> bool {
+        self.cancelled.happened()
+    }
+
+    /// Ends the tenure with a release. One that was cancelled stays lost.
+    pub fn release(&self) {
+        self.end.set(End { lost: self.cancelled.get(), release: Some(Duration::ZERO) });
+        self.engine.state::<Scopes>().tenure_ended(self);
     }
 
     pub fn state(&self) -> LeaseState {
         self.look();
         match self.end.get() {
+            None if self.is_cancelled() => LeaseState::Lost,
             None => LeaseState::Held,
             Some(End { lost: None, .. }) => LeaseState::Released,
             Some(_) => LeaseState::Lost,
@@ -184,12 +221,19 @@ impl Tenure {
     }
 
     /// The time until the deadline, which is zero after the end.
-    pub fn remaining(&self) -> Duration {
-        if self.state() == LeaseState::Held { self.times().deadline.saturating_sub(self.now()) } else { Duration::ZERO }
+    pub fn time_left(&self) -> Duration {
+        self.look();
+        if self.end.happened() { Duration::ZERO } else { self.times().deadline.saturating_sub(self.now()) }
     }
 
+    /// The time that the program can rely on, which is also zero after a cancellation.
+    pub fn remaining(&self) -> Duration {
+        if self.is_cancelled() { Duration::ZERO } else { self.time_left() }
+    }
+
+    /// Returns how the tenure was lost or cancelled.
     pub fn lost(&self) -> Option<Error> {
         self.look();
-        self.end.get().and_then(|end| end.lost)
+        self.end.get().map_or_else(|| self.cancelled.get(), |end| end.lost)
     }
 }

@@ -6,15 +6,14 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
 use super::acquire::{Key, Terms, Turn, lost_by, release, renew};
-use super::scopes::Scopes;
 use super::service::{drop_lease, hold};
-use crate::base::clock::Once;
 use crate::base::error::{Error, failure, lease_lost};
 use crate::base::telemetry::event;
 use crate::core::engine::Open;
 use crate::core::options::check_ttl;
+use crate::core::scopes::Scopes;
 use crate::core::session::Session;
-use crate::core::tenure::Tenure;
+use crate::core::tenure::{Loss, Tenure};
 use crate::generated::errors::Code;
 use crate::generated::names::{LeaseLostReason, LeaseState, event as name, operation};
 
@@ -24,9 +23,7 @@ pub(crate) struct Held {
     key: Key,
     auto_renew: bool,
     token: AtomicU64,
-    tenure: Tenure,
-    /// Happens when a shutdown signals this loss to the program. The tenure continues until it is released.
-    cancelled: Once<Error>,
+    pub(super) tenure: Arc<Tenure>,
 }
 
 /// A RENEW that the program asks for.
@@ -39,14 +36,18 @@ impl Held {
     /// Begins to keep a lease that a request of that instant was granted. The turn ends behind it.
     pub fn keep(session: &Arc<Session>, terms: &Terms, turn: Turn, token: u64, sent: Duration) -> (Arc<Self>, Extend) {
         let route = terms.key.route.clone();
-        let expired = move || lease_lost(&route, LeaseLostReason::Expired, None);
+        let describe = move |loss| match loss {
+            Loss::Expired => lease_lost(&route, LeaseLostReason::Expired, None),
+            Loss::Closed(closed) => lease_lost(&route, LeaseLostReason::ClientClosed, Some(closed)),
+        };
+        let tenure =
+            Tenure::new(&session.engine, Some(Arc::clone(session)), &terms.key.route, sent, terms.ttl, describe);
         let held = Arc::new(Self {
             session: Arc::clone(session),
             key: terms.key.clone(),
             auto_renew: terms.auto_renew,
             token: token.into(),
-            tenure: Tenure::new(&session.engine, Some(Arc::clone(session)), sent, terms.ttl, expired),
-            cancelled: Once::new(),
+            tenure: Arc::new(tenure),
         });
         if !hold(session, &held) {
             let reason = session.ended.get();
@@ -70,7 +71,7 @@ impl Held {
             () = self.renew_on(&mut extensions) => self.tenure.end.wait().await,
         };
         drop(extensions); // who waits for one sees that the lease has ended
-        self.session.engine.state::<Scopes>().lease_ended();
+        self.session.engine.state::<Scopes>().tenure_ended(&self.tenure);
         if end.lost.is_some() {
             // Here it delays no other loss (L-96).
             event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _));
@@ -136,30 +137,6 @@ impl Held {
         self.tenure.lose(lease_lost(&self.key.route, reason, cause));
     }
 
-    /// Tells the program that the lease is lost because the client shuts down, and keeps renewing it.
-    pub(super) fn cancel(&self, closed: Error) {
-        self.cancelled.set(lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(closed)));
-    }
-
-    /// Releases the lease. One that was cancelled stays lost.
-    pub(super) fn release(&self) {
-        self.tenure.release(self.cancelled.get());
-    }
-
-    /// Returns how the lease was lost or cancelled.
-    fn lost(&self) -> Option<Error> {
-        self.tenure.look();
-        self.tenure.end.get().map_or_else(|| self.cancelled.get(), |end| end.lost)
-    }
-
-    pub(super) fn is_cancelled(&self) -> bool {
-        self.cancelled.happened()
-    }
-
-    pub(super) fn route(&self) -> &str {
-        &self.key.route
-    }
-
     /// Waits until the broker has answered the release, or will not.
     pub(super) fn freed(&self) -> impl Future<Output = Result<(), Error>> + use<> {
         self.tenure.freed.wait()
@@ -191,7 +168,7 @@ struct Owner {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        self.held.release();
+        self.held.tenure.release();
     }
 }
 
@@ -200,8 +177,8 @@ impl Lease {
         Self(Arc::new(Owner { held, extend, _client: client }))
     }
 
-    pub(super) fn held(&self) -> &Arc<Held> {
-        &self.0.held
+    pub(super) fn tenure(&self) -> &Arc<Tenure> {
+        &self.0.held.tenure
     }
 
     /// What is held.
@@ -232,37 +209,32 @@ impl Lease {
     /// Whether the lease is held, was released or is lost.
     #[must_use]
     pub fn state(&self) -> LeaseState {
-        match self.0.held.tenure.state() {
-            LeaseState::Held if self.0.held.is_cancelled() => LeaseState::Lost,
-            state => state,
-        }
+        self.0.held.tenure.state()
     }
 
     /// Time until the lease is lost unless it is renewed.
     #[must_use]
     pub fn remaining(&self) -> Duration {
-        if self.0.held.is_cancelled() { Duration::ZERO } else { self.0.held.tenure.remaining() }
+        self.0.held.tenure.remaining()
     }
 
     /// How the lease was lost, None when it was not.
     #[must_use]
     pub fn lost(&self) -> Option<Error> {
-        self.0.held.lost()
+        self.0.held.tenure.lost()
     }
 
     /// Waits until the lease has ended, and returns how it was lost, None when it was released. A loss comes before the
     /// broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
     /// session for too long, and never waits for the network (L-95, L-96). Any number can wait, also in tasks that do
     /// not have the handle.
+    ///
+    /// A close or drain that finds this future pending, that is polled and not dropped, reports the loss but keeps
+    /// renewing until the handle is released or dropped. So the next holder cannot start during the last writes. A
+    /// drain waits for that for the close timeout, and a close for a quarter of it; then a warning is logged. A handle
+    /// without such a future is released without waiting.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
-        let held = Arc::clone(&self.0.held);
-        async move {
-            tokio::select! {
-                biased;
-                end = held.tenure.ended() => end.lost,
-                _ = held.cancelled.wait() => held.lost(),
-            }
-        }
+        Arc::clone(&self.0.held.tenure).watch()
     }
 
     /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end
@@ -292,16 +264,18 @@ impl Lease {
     }
 
     /// Ends the lease. It has ended here at once, and the call waits for the answer of the broker; when it is given up,
-    /// the release goes on. A lease that is released or lost already needs nothing (L-107).
+    /// the release goes on. A lease that is released or lost already needs nothing (L-107), unless a shutdown
+    /// [waits for its release](Self::ended).
     ///
     /// # Errors
     ///
     /// What the request has failed with. The broker frees the lease at the latest when its ttl is over.
     pub async fn release(&self) -> Result<(), Error> {
         if self.state() != LeaseState::Held {
+            self.tenure().engine.state::<Scopes>().release_cancelled(self.tenure()).await;
             return Ok(());
         }
-        self.0.held.release();
+        self.0.held.tenure.release();
         self.0.held.session.engine.operation(operation::LEASE_RELEASE, self.route(), self.0.held.freed()).await
     }
 }

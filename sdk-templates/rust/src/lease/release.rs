@@ -1,25 +1,24 @@
 //! Releases the leases of a client that closes.
 
-use super::scopes::{Scopes, Shutdown};
 use super::service::held;
 use crate::base::error::Error;
+use crate::core::scopes::Scopes;
 use crate::core::session::Session;
 
-/// Releases what a session holds: a bare lease at once, and that of a scoped form when its cancelled work is gone or
+/// Releases what a session holds: a lease without work at once, and any other when its cancelled work is gone or
 /// overdue (L-108). It takes at most half of the close timeout, and no longer than the leases would last.
 pub(crate) async fn release_all(session: &Session, closed: &Error) {
     let (engine, scopes) = (&session.engine, session.engine.state::<Scopes>());
     let began = engine.clock().now();
-    for lease in held(session).iter().filter(|lease| !scopes.has(lease)) {
-        lease.cancel(closed.clone());
-        lease.release();
+    for lease in held(session).iter().filter(|lease| !scopes.has(&lease.tenure)) {
+        lease.tenure.cancel(closed.clone());
+        lease.tenure.release();
     }
-    scopes.wait(engine, Shutdown::Close).await;
-    scopes.report_overdue(&engine.owner);
+    scopes.wait_in_close(engine).await;
     let leases = held(session);
     for lease in &leases {
-        lease.cancel(closed.clone());
-        lease.release();
+        lease.tenure.cancel(closed.clone());
+        lease.tenure.release();
     }
     let freed = async {
         for lease in &leases {

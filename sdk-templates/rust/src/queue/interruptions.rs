@@ -8,6 +8,7 @@ use std::sync::Mutex;
 
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
+use crate::durable::rejected_parent::RejectedParent;
 use crate::generated::errors::Code;
 
 /// What has cut the steps and waits of one delivery short.
@@ -20,8 +21,8 @@ struct State {
     steps: BTreeMap<String, Error>,
     /// The interruption for which a call was first rejected. That has fixed the delivery's outcome.
     fixed_by: Option<(String, Error)>,
-    /// The rejected call had no way to fail.
-    cancels_handler: bool,
+    /// The result of a rejected `as_parent`, which had no way to fail, and so cancels the handler.
+    rejected_parent: Option<RejectedParent>,
     /// The step whose wait the handler has dropped in flight.
     dropped_wait: Option<String>,
 }
@@ -61,12 +62,13 @@ impl Interruptions {
         lock(&self.0).fixed_by.as_ref().map(|(_, cause)| cause.clone())
     }
 
-    pub fn cancel_handler(&self) {
-        lock(&self.0).cancels_handler = true;
+    /// Cancels the handler, and returns a step name with which a send fails with the rejection.
+    pub fn reject_parent(&self, rejection: Error) -> String {
+        lock(&self.0).rejected_parent.get_or_insert_with(|| RejectedParent::new(rejection)).step().to_owned()
     }
 
     pub fn cancels_handler(&self) -> bool {
-        lock(&self.0).cancels_handler
+        lock(&self.0).rejected_parent.is_some()
     }
 
     pub fn drop_wait(&self, step: &str) {

@@ -219,13 +219,18 @@ impl Job {
     /// Gives the message the outcome that an interrupted step or a dropped wait has fixed, whatever the handler has
     /// returned, and returns the code of that failure.
     fn conclude_interrupted(&self) -> Option<Code> {
-        if let Some(cause) = self.interruptions.fixed_by() {
-            let snoozed = self.conclude(Verdict::snooze(QUEUE_STEP_PAUSE), &[Stage::Open], Stage::Abandoned, None);
-            if snoozed {
+        if let Some(cause) = self.interruptions.fixed_by().filter(|_| self.stage() != Stage::Settled) {
+            let times_out = lock(&self.state).times_out;
+            if self.engine().clock().now() >= times_out {
+                // A snooze uses no attempt, so a job that always times out would run forever.
+                self.fail(&self.timed_out(), Verdict::retry, Stage::Abandoned);
+                return Some(Code::RequestTimeout);
+            }
+            if self.conclude(Verdict::snooze(QUEUE_STEP_PAUSE), &[Stage::Open], Stage::Abandoned, None) {
                 let Reservation { route, id, .. } = &*self.reservation;
                 self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(&cause));
             }
-            return snoozed.then_some(cause.code());
+            return Some(cause.code());
         }
         let step = self.interruptions.dropped_wait()?;
         let reason = format!("the handler cancelled its wait for step {step:?}; use the wait's timeout instead");

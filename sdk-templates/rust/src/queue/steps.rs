@@ -42,18 +42,16 @@ impl QueueMessage {
     /// name of its own.
     ///
     /// After another [step](Self::step) was interrupted, this cancels the handler as soon as no step is running, and a
-    /// send with the result fails.
+    /// send with the result fails with `handle.stale`.
     #[must_use]
     pub fn as_parent(&self, name: impl AsRef<str>) -> QueueParent {
         let mut parent = QueueParent::new(&self.route, self.id, name.as_ref());
         if let Some(job) = self.holder.job()
-            && job.interruptions.admit(&parent.step).is_err()
+            && let Err(rejection) = job.interruptions.admit(&parent.step)
         {
-            job.interruptions.cancel_handler();
+            // A handler is dropped only when it yields, which is after a send has written its request.
+            parent.step = job.interruptions.reject_parent(rejection);
             job.wake();
-            // A handler is dropped only when it yields, which is after a send has written its request. No request can
-            // encode a name of this length.
-            parent.step.extend((0..=QUEUE_STEP_NAME_BYTES_MAX).map(|_| ' '));
         }
         parent
     }
@@ -73,7 +71,7 @@ impl QueueMessage {
     /// A handler resends the value through any outage, until it is cancelled. If a request of this call or of a
     /// [`wait`](Self::wait) still fails with a transient error, the step is *interrupted*: until a call with its name
     /// succeeds, any other step or wait fails with `handle.stale`. The job then runs again after 5 seconds without
-    /// using an attempt, whatever the handler returns.
+    /// using an attempt, whatever the handler returns. Only a handler that exceeds its timeout still uses one.
     ///
     /// # Errors
     ///

@@ -136,6 +136,37 @@ async fn after_an_interruption_another_step_is_rejected_and_the_job_is_snoozed()
 }
 
 #[tokio::test]
+async fn a_handler_that_times_out_after_a_rejected_step_uses_its_attempt() {
+    for returns in [false, true] {
+        let clock = ManualClock::default();
+        let logged = World::logged_with(ConnectOptions::new().clock(&clock).request_timeout(HOUR), async |world| {
+            let clock = clock.clone();
+            let slow = handler(async move |message: QueueMessage| {
+                step(&message, "ship").await.unwrap_err();
+                assert_eq!(step(&message, "refund").await.unwrap_err().code(), Code::HandleStale);
+                clock.advance(TIMEOUT);
+                if !returns {
+                    std::future::pending::<()>().await;
+                }
+                Ok::<_, Error>(())
+            });
+            let options = ConsumeOptions::default().timeout(TIMEOUT);
+            let _consumer = world.worker.queue().consume(JOBS, slow, options).await.unwrap();
+            world.proxy.fail(SET_STEP, Fault::Full);
+            let id = world.send("").await;
+            let is_settled = |job: &QueueJobRecord| !matches!(job.state, QueueJobState::Ready | QueueJobState::Running);
+            let job = eventually(async || Some(world.get(id).await).filter(is_settled)).await;
+            assert_eq!((job.state, job.last_error.as_str()), (QueueJobState::Dead, "handler timed out after 2s"));
+        });
+        if let Some(lines) = logged.await {
+            let is_report = |line: &String| line.starts_with("fitz.queue.handler_failed") && line.contains("timed out");
+            assert!(lines.len() == 2 && lines.iter().all(is_report), "{lines:?}");
+            return; // the child has run both cases
+        }
+    }
+}
+
+#[tokio::test]
 async fn without_a_rejected_call_the_result_of_the_handler_counts() {
     World::logged(async |world| {
         let saga = handler(async |message: QueueMessage| {
@@ -185,9 +216,14 @@ async fn after_an_interruption_no_child_is_sent_and_a_running_step_is_stored() {
                 proxy.fail(SET_STEP, Fault::Full);
                 let _ = step(&message, "ship").await;
                 let parent = message.as_parent("refund");
-                let _ = client.queue().send(CHILDREN, "", SendOptions::default().parent(parent.clone())).await;
+                let sent = client.queue().send(CHILDREN, "", SendOptions::default().parent(parent.clone())).await;
                 let options = CommitSendOptions::default().parent(parent);
-                let _ = client.commit(&Commit::new().send_with(CHILDREN, QueueEntry::new(""), options)).await;
+                let committed = client.commit(&Commit::new().send_with(CHILDREN, QueueEntry::new(""), options)).await;
+                for error in [sent.unwrap_err(), committed.unwrap_err()] {
+                    let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Error>());
+                    assert_eq!((error.code(), cause.map(Error::code)), (Code::HandleStale, Some(Code::QueueFull)));
+                    assert!(error.text().contains(r#""ship""#), "{error}");
+                }
                 rejected.notify_one();
                 std::future::pending::<Result<(), Error>>().await
             };

@@ -1,5 +1,5 @@
-//! A shutdown releases the lease of a scoped form only after its work is gone (L-108). Tests that need time to pass use
-//! the broker in memory.
+//! A shutdown releases a lease or held key only after its work is gone (L-108). Tests that need time to pass use the
+//! broker in memory.
 
 use std::cell::Cell;
 use std::future::pending;
@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use fitzwire::testing::{ManualClock, TestBroker};
 use fitzwire::{
-    AcquireOptions, Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, Lease, LeaseLostReason, LeaseState,
-    Level, OutboxOptions, QueueEntry, SendOptions, handler,
+    AcquireOptions, Client, Code, Commit, ConnectOptions, ConsumeOptions, Error, HoldOptions, Lease, LeaseLostReason,
+    LeaseState, Level, OutboxOptions, QueueEntry, SendOptions, handler,
 };
 use futures_util::FutureExt;
 use tokio::sync::{Notify, mpsc, oneshot};
@@ -19,8 +19,11 @@ use crate::support::jobs::{BROKER_URL, HOUR, JOBS, broker, eventually, pass_in_c
 
 const LEADER: &str = "lease://a/b/leader";
 const OTHER: &str = "lease://a/b/other";
+const KEYS: &str = "kv://a/b/c";
 const SECOND: Duration = Duration::from_secs(1);
-/// A quarter of the close timeout of the clients in virtual time.
+/// The close timeout of the clients in virtual time.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(400);
+/// A quarter of it.
 const GRACE: Duration = Duration::from_secs(100);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -61,7 +64,8 @@ fn in_virtual_time(test: impl AsyncFn(Stop, &ManualClock, &TestBroker, &Client, 
     for stop in Stop::BOTH {
         one_schedule(async |clock, chance| {
             let broker = TestBroker::new(&clock, || Duration::ZERO);
-            let client = options(&broker, false, &clock, &chance).close_timeout(4 * GRACE).connect("").await.unwrap();
+            let client =
+                options(&broker, false, &clock, &chance).close_timeout(CLOSE_TIMEOUT).connect("").await.unwrap();
             let rival = options(&broker, true, &clock, &chance).connect("").await.unwrap();
             test(stop, &clock, &broker, &client, &rival).await;
         });
@@ -227,7 +231,8 @@ fn work_that_ignores_its_cancellation_is_waited_for_once_and_logged() {
             clock.sleep(SECOND).await;
             let began = clock.now();
             stop.of(client).await;
-            assert_eq!(clock.now().saturating_sub(began).as_secs(), GRACE.as_secs(), "{stop:?}");
+            let time = if stop == Stop::Drain { 4 * CLOSE_TIMEOUT } else { GRACE };
+            assert_eq!(clock.now().saturating_sub(began).as_secs(), time.as_secs(), "{stop:?}");
             assert!(!is_held(rival, LEADER).await);
         };
         tokio::select! {
@@ -261,4 +266,98 @@ fn a_shutdown_inside_nested_work_waits_only_for_the_other_holders() {
             assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
         });
     }
+}
+
+#[test]
+fn a_watched_lease_is_renewed_until_it_is_released_or_dropped() {
+    for releases in [true, false] {
+        in_virtual_time(async |stop, clock, _, client, rival| {
+            let lease = client.lease().acquire(LEADER, AcquireOptions::ttl(5 * SECOND)).await.unwrap();
+            let lead = async {
+                assert_eq!(lease.ended().await.unwrap().lease_lost(), Some(LeaseLostReason::ClientClosed));
+                clock.sleep(GRACE / 2).await;
+                assert!(is_held(rival, LEADER).await, "{stop:?}");
+                if releases {
+                    lease.release().await.unwrap();
+                    assert!(!is_held(rival, LEADER).await, "{stop:?}");
+                }
+                drop(lease);
+            };
+            tokio::join!(lead, stop.of(client));
+            assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
+        });
+    }
+}
+
+#[test]
+fn a_lease_that_is_not_watched_any_more_delays_no_shutdown() {
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let lease = client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
+        assert!(lease.ended().now_or_never().is_none());
+        let unpolled = lease.ended();
+        stop.of(client).await;
+        assert!(clock.now() < SECOND && !is_held(rival, LEADER).await, "{stop:?}");
+        assert_eq!(unpolled.await.unwrap().lease_lost(), Some(LeaseLostReason::ClientClosed));
+    });
+}
+
+#[test]
+fn a_watched_lease_that_is_never_released_is_waited_for_once_and_logged() {
+    if std::env::var(BROKER_URL).is_err() {
+        let warning = "lease is released although its work still runs: the shutdown's time is up";
+        assert_eq!(pass_in_child(&broker(&[])), format!("{warning} route={LEADER:?}\n").repeat(2));
+        return;
+    }
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let lease = client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
+        let began = clock.now();
+        tokio::join!(lease.ended(), stop.of(client));
+        let time = if stop == Stop::Drain { CLOSE_TIMEOUT } else { GRACE };
+        assert_eq!(clock.now().saturating_sub(began).as_secs(), time.as_secs(), "{stop:?}");
+        assert!(!is_held(rival, LEADER).await);
+    });
+}
+
+#[tokio::test]
+async fn a_watched_key_is_held_until_it_is_released() {
+    for stop in Stop::BOTH {
+        with_rival(async |client, rival| {
+            let hold = async |key| client.kv().hold(KEYS, key, "", HOUR, HoldOptions::default()).await.unwrap();
+            let exists = async |key| rival.kv().get(KEYS, key).await.unwrap().is_some();
+            let (held, _bare) = (hold("leader").await, hold("bare").await);
+            let lead = async {
+                assert_eq!(held.ended().await.unwrap().code(), Code::KvHoldLost);
+                assert_eq!((held.state(), held.remaining()), (LeaseState::Lost, Duration::ZERO));
+                if stop == Stop::Drain {
+                    let last = Commit::new().check(KEYS, "leader", held.version()).send(JOBS, QueueEntry::new("last"));
+                    client.commit(&last).await.unwrap();
+                } else {
+                    eventually(async || (!exists("bare").await).then_some(())).await;
+                }
+                assert!(exists("leader").await, "{stop:?}");
+                assert_eq!(held.release().await.unwrap_err().code(), Code::KvHoldLost);
+                assert!(!exists("leader").await, "{stop:?}");
+            };
+            tokio::join!(lead, stop.of(client));
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_watched_key_that_is_never_released_is_deleted_when_the_time_is_up() {
+    let Ok(url) = std::env::var(BROKER_URL) else {
+        let warning = "lease is released although its work still runs: the shutdown's time is up";
+        assert_eq!(pass_in_child(&broker(&[])), format!("{warning} route={KEYS:?}\n"));
+        return;
+    };
+    let clock = ManualClock::default();
+    let client = ConnectOptions::new().clock(&clock).close_timeout(4 * SECOND).connect(&url).await.unwrap();
+    let held = client.kv().hold(KEYS, "leader", "", HOUR, HoldOptions::default()).await.unwrap();
+    let ignore = async {
+        held.ended().await;
+        clock.advance(SECOND);
+    };
+    tokio::join!(ignore, client.close());
+    assert_eq!(fitzwire::connect(&url).await.unwrap().kv().get(KEYS, "leader").await.unwrap(), None);
 }

@@ -1,0 +1,275 @@
+//! The work of a client's holders, which a shutdown cancels before it releases their leases and held keys (L-108).
+//!
+//! Such work is a scoped form, or the program's own while it waits for a handle's loss. A cancelled tenure looks lost
+//! to its work, but is renewed until that work is gone. Otherwise the next holder would start while this one still
+//! writes.
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::Notify;
+
+use super::engine::Engine;
+use super::service::Service;
+use super::tenure::Tenure;
+use crate::base::clock::{Finally, Once};
+use crate::base::error::{Error, closed};
+use crate::base::logging::lease_released_early;
+use crate::base::mutex::lock;
+use crate::generated::defaults::DRAIN_HOLDER_FACTOR;
+
+tokio::task_local! {
+    /// The leases whose work is being polled, outermost first.
+    static INSIDE: Vec<Arc<Tenure>>;
+}
+
+fn enclosing() -> Vec<Arc<Tenure>> {
+    INSIDE.try_with(Vec::clone).unwrap_or_default()
+}
+
+fn address(tenure: &Tenure) -> usize {
+    std::ptr::from_ref(tenure).addr()
+}
+
+/// Waits until the client has sent the messages that it holds in memory.
+pub(crate) type Flush = fn(&Engine) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
+
+/// Which step of a shutdown cancels the work.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shutdown {
+    Drain,
+    Close,
+}
+
+/// How cancelled work ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    /// Its scoped form drops it.
+    Dropped,
+    /// It returns to its scoped form.
+    Returns,
+    /// The program releases or drops the handle whose loss it has waited for.
+    Releases,
+}
+
+/// Work that has not ended.
+struct Work {
+    tenure: Arc<Tenure>,
+    ending: Ending,
+    /// How many calls of drain or close it is awaiting.
+    shutdowns: usize,
+    /// A shutdown has waited for it in vain.
+    overdue: bool,
+}
+
+impl Work {
+    fn new(tenure: &Arc<Tenure>, ending: Ending) -> Self {
+        Self { tenure: Arc::clone(tenure), ending, shutdowns: 0, overdue: false }
+    }
+
+    /// Whether a shutdown cancels it and waits for it. Work that awaits a shutdown cannot return before that has ended.
+    /// A close can still drop it, but a drain would thereby drop itself.
+    fn is_awaited(&self, by: Shutdown) -> bool {
+        let can_end = self.shutdowns == 0 || by == Shutdown::Close && self.ending == Ending::Dropped;
+        can_end && !self.overdue && !self.tenure.end.happened()
+    }
+}
+
+/// The running work of a client's holders.
+pub(crate) struct Scopes {
+    /// By the address of their tenure. A handle is added when a shutdown cancels it.
+    running: Mutex<BTreeMap<usize, Work>>,
+    /// The tenures whose loss the program is waiting for, each with the number of those waits.
+    watched: Mutex<BTreeMap<usize, (Arc<Tenure>, usize)>>,
+    /// Happens when a shutdown cancels the work. No further work starts.
+    pub cancelled: Once<()>,
+    /// Happens when a close has cancelled the work.
+    closing: Once<()>,
+    /// Happens when a close has stopped waiting for the work.
+    waited: Once<()>,
+    /// A shutdown may have less to wait for.
+    fewer: Notify,
+    flush: Flush,
+}
+
+impl Service for Scopes {}
+
+impl Scopes {
+    pub fn new(flush: Flush) -> Self {
+        Self {
+            running: Mutex::default(),
+            watched: Mutex::default(),
+            cancelled: Once::new(),
+            closing: Once::new(),
+            waited: Once::new(),
+            fewer: Notify::new(),
+            flush,
+        }
+    }
+
+    /// Begins the scope of a lease, unless a shutdown has cancelled the others. With `finishes` its work returns after
+    /// a cancellation, instead of being dropped.
+    pub fn enter(&self, lease: &Arc<Tenure>, finishes: bool) -> Result<Scope<'_>, Error> {
+        let mut running = lock(&self.running);
+        if self.cancelled.happened() {
+            return Err(closed()); // with the lock, or a shutdown in another thread could miss the work
+        }
+        running.insert(address(lease), Work::new(lease, if finishes { Ending::Returns } else { Ending::Dropped }));
+        Ok(Scope { scopes: self, lease: Arc::clone(lease) })
+    }
+
+    /// Notes that the program waits for the loss of a tenure, until the result is dropped.
+    pub fn watch(&self, tenure: &Arc<Tenure>) -> impl Drop + use<'_> {
+        let key = address(tenure);
+        lock(&self.watched).entry(key).or_insert_with(|| (Arc::clone(tenure), 0)).1 += 1;
+        Finally(move || {
+            let mut watched = lock(&self.watched);
+            match watched.get_mut(&key) {
+                Some((_, waits)) if *waits > 1 => *waits -= 1,
+                _ => _ = watched.remove(&key),
+            }
+        })
+    }
+
+    /// Notes that the calling work, and any that encloses it, awaits a shutdown until the result is dropped.
+    pub fn await_shutdown(&self) -> impl Drop + use<'_> {
+        let callers = enclosing();
+        self.change(&callers, |work| work.shutdowns += 1);
+        Finally(move || self.change(&callers, |work| work.shutdowns -= 1))
+    }
+
+    fn change(&self, leases: &[Arc<Tenure>], change: impl Fn(&mut Work)) {
+        let mut running = lock(&self.running);
+        for lease in leases {
+            running.entry(address(lease)).and_modify(&change);
+        }
+        drop(running);
+        self.fewer.notify_waiters();
+    }
+
+    /// Gives the work its lost signal. The tenures are still renewed.
+    pub fn cancel(&self, by: Shutdown) {
+        let mut running = lock(&self.running);
+        self.cancelled.set(());
+        for (tenure, _) in lock(&self.watched).values().filter(|(tenure, _)| !tenure.end.happened()) {
+            running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
+        }
+        for work in running.values().filter(|work| by == Shutdown::Close || work.is_awaited(by)) {
+            work.tenure.cancel(closed());
+        }
+        if by == Shutdown::Close {
+            self.closing.set(());
+        }
+    }
+
+    /// Waits for the cancelled work during a drain. A handle gets less time than a scoped form, because a program may
+    /// never release one that it believes lost.
+    pub async fn wait_in_drain(&self, engine: &Engine) {
+        let timeout = engine.options.close_timeout;
+        let is_handle = |work: &Work| work.ending == Ending::Releases;
+        tokio::join!(
+            self.wait(engine, Shutdown::Drain, timeout, is_handle),
+            self.wait(engine, Shutdown::Drain, timeout.saturating_mul(DRAIN_HOLDER_FACTOR), |work| !is_handle(work)),
+        );
+    }
+
+    /// Waits for the cancelled work for as long as a close waits for handlers, and logs each tenure that is about to be
+    /// released although its work still runs.
+    pub async fn wait_in_close(&self, engine: &Engine) {
+        self.wait(engine, Shutdown::Close, engine.options.handler_grace(), |_| true).await;
+        let is_late = |work: &&Work| work.overdue && !work.tenure.end.happened();
+        let late: Vec<_> = lock(&self.running).values().filter(is_late).map(|work| Arc::clone(&work.tenure)).collect();
+        for tenure in late {
+            lease_released_early(&engine.owner, &tenure.route);
+        }
+        self.waited.set(());
+    }
+
+    /// Waits until some of the cancelled work is gone or has lost its tenure. Work that outlasts the time is not waited
+    /// for again.
+    async fn wait(&self, engine: &Engine, by: Shutdown, time: Duration, includes: impl Fn(&Work) -> bool) {
+        let is_awaited = |work: &Work| includes(work) && work.is_awaited(by);
+        let gone = async {
+            loop {
+                let fewer = self.fewer.notified();
+                if !lock(&self.running).values().any(is_awaited) {
+                    return;
+                }
+                fewer.await;
+            }
+        };
+        if engine.clock().at_most(time, gone).await.is_none() {
+            for work in lock(&self.running).values_mut() {
+                work.overdue |= is_awaited(work);
+            }
+        }
+    }
+
+    /// Waits until a close must release a tenure: at once if it has no work, else when the time for that is up.
+    pub async fn release_due(&self, tenure: &Tenure) {
+        self.closing.wait().await;
+        if self.has(tenure) {
+            self.waited.wait().await;
+        }
+    }
+
+    /// Tells a waiting shutdown that a tenure has ended, which it then need not protect.
+    pub fn tenure_ended(&self, tenure: &Tenure) {
+        let mut running = lock(&self.running);
+        if running.get(&address(tenure)).is_some_and(|work| work.ending == Ending::Releases) {
+            running.remove(&address(tenure));
+        }
+        drop(running);
+        self.fewer.notify_waiters();
+    }
+
+    /// Whether the work of a tenure is still running.
+    pub fn has(&self, tenure: &Tenure) -> bool {
+        lock(&self.running).contains_key(&address(tenure))
+    }
+
+    /// Releases a handle that a shutdown has cancelled, and waits as a scoped form does. It does nothing for any other
+    /// tenure: that of a scoped form is released when its work is gone.
+    pub async fn release_cancelled(&self, tenure: &Tenure) {
+        if lock(&self.running).get(&address(tenure)).is_some_and(|work| work.ending == Ending::Releases) {
+            tenure.release();
+            let _ = tenure.freed.wait().await; // a failure is an event
+            self.flushed(&tenure.engine).await;
+        }
+    }
+
+    /// Delays a holder that a drain has cancelled until the outboxes are empty. A program that selects between the
+    /// two exits when either returns, and would lose those messages.
+    pub async fn flushed(&self, engine: &Engine) {
+        tokio::select! {
+            biased;
+            () = engine.closing.wait() => {}
+            () = (self.flush)(engine) => {}
+        }
+    }
+}
+
+/// Releases a lease when it is dropped, also if the program has kept a clone.
+pub(crate) struct Scope<'a> {
+    scopes: &'a Scopes,
+    lease: Arc<Tenure>,
+}
+
+impl Scope<'_> {
+    /// Runs the work so that a drain or close in it knows its caller.
+    pub fn run<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
+        let mut leases = enclosing();
+        leases.push(Arc::clone(&self.lease));
+        INSIDE.scope(leases, work)
+    }
+}
+
+impl Drop for Scope<'_> {
+    fn drop(&mut self) {
+        self.lease.release();
+        lock(&self.scopes.running).remove(&address(&self.lease));
+        self.scopes.fewer.notify_waiters();
+    }
+}
