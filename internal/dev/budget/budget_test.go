@@ -116,7 +116,7 @@ func TestProgramsOfOtherSDKsTestsDoNotUseTheGoSDK(t *testing.T) {
 	}
 	packages, err := golist.Packages[linked](t.Context(), root, "-deps", "-tags=testclock", "-json=ImportPath,Imports",
 		"./broker/cmd/...", "./conformance/cmd/...", "./tools/cmd/sdktest", "./tools/cmd/sdkparity",
-		"./tools/cmd/sdkbehaviour", "./tools/cmd/testbuild")
+		"./tools/cmd/testbuild")
 	if err != nil {
 		t.Fatal(err)
 	}
