@@ -285,8 +285,12 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
         Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
 
     /// <inheritdoc cref="Shutdown.StopWithHostAsync"/>
-    internal Task StopWithHostAsync(CancellationToken cancellationToken) =>
-        _engine?.Loop.CallAsync(() => _shutdown!.StopWithHostAsync(cancellationToken)) ?? Task.CompletedTask;
+    internal async Task StopWithHostAsync(CancellationToken cancellationToken)
+    {
+        if (_engine is null) return;
+        await _engine.Loop.CallAsync(() => _shutdown!.StopWithHostAsync(cancellationToken))
+            .ConfigureAwait(Loop.IsCurrent);
+    }
 
     /// <summary>
     /// Lets the client's consumers and workers run until SIGTERM, Ctrl-C or, on Windows, Ctrl-Break, and then is

@@ -73,39 +73,7 @@ impl LeaseClient {
     ///
     /// `lease.timeout` when the wait is over, or what a request has failed with.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
-        self.acquire_unless(route.as_ref(), options, pending()).await
-    }
-
-    /// As [`acquire`](Self::acquire), but fails as on a closed client once `shutdown` is ready.
-    async fn acquire_unless(
-        &self,
-        route: &str,
-        options: AcquireOptions,
-        shutdown: impl Future<Output = ()>,
-    ) -> Result<Lease, Error> {
-        let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
-        let engine = self.0.engine();
-        engine
-            .operation(operation::LEASE_ACQUIRE, route, async {
-                let owner = owner_id.unwrap_or_else(|| engine.owner.clone());
-                check_owner(&owner)?;
-                LeaseAcquireRequest::check(route).map_err(invalid)?;
-                check_ttl(ttl)?;
-                check_seconds("wait", wait, 0, u64::MAX)?;
-                let key = Key { route: route.to_owned(), owner };
-                let _acquiring = Arc::clone(&engine.state::<Leases>().acquiring);
-                let began = engine.clock().now();
-                let granted = async {
-                    let turn = Turn::take(engine, &key, wait).await?;
-                    grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await
-                };
-                tokio::select! {
-                    biased;
-                    () = shutdown => Err(closed()),
-                    held = granted => Ok(Lease::new(held?, self.0.clone())),
-                }
-            })
-            .await
+        acquire_unless(self, route.as_ref(), options, pending()).await
     }
 
     /// Takes the lease unless it is held, by another owner or by this client. A lease that was dropped counts as held
@@ -141,7 +109,7 @@ impl LeaseClient {
     ) -> Result<T, E> {
         let (route, engine, finish_work) = (route.as_ref(), self.0.engine(), options.finish_work);
         let scopes = engine.state::<Scopes>();
-        let lease = self.acquire_unless(route, options, scopes.cancelled.wait()).await?;
+        let lease = acquire_unless(self, route, options, scopes.cancelled.wait()).await?;
         let scope = scopes.enter(lease.tenure(), finish_work);
         let scope = scope.map_err(|error| error.named(operation::LEASE_ACQUIRE, route))?;
         let lost = async { if finish_work { None } else { lease.ended().await } };
@@ -211,6 +179,38 @@ impl LeaseClient {
     pub fn observe(&self, selector: impl AsRef<str>, options: ObserveOptions) -> Result<InventoryObserver, Error> {
         InventoryObserver::start(&self.0, selector.as_ref(), options)
     }
+}
+
+/// As [`LeaseClient::acquire`], but fails as on a closed client once `shutdown` is ready.
+async fn acquire_unless(
+    client: &LeaseClient,
+    route: &str,
+    options: AcquireOptions,
+    shutdown: impl Future<Output = ()>,
+) -> Result<Lease, Error> {
+    let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
+    let engine = client.0.engine();
+    engine
+        .operation(operation::LEASE_ACQUIRE, route, async {
+            let owner = owner_id.unwrap_or_else(|| engine.owner.clone());
+            check_owner(&owner)?;
+            LeaseAcquireRequest::check(route).map_err(invalid)?;
+            check_ttl(ttl)?;
+            check_seconds("wait", wait, 0, u64::MAX)?;
+            let key = Key { route: route.to_owned(), owner };
+            let _acquiring = Arc::clone(&engine.state::<Leases>().acquiring);
+            let began = engine.clock().now();
+            let granted = async {
+                let turn = Turn::take(engine, &key, wait).await?;
+                grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await
+            };
+            tokio::select! {
+                biased;
+                () = shutdown => Err(closed()),
+                held = granted => Ok(Lease::new(held?, client.0.clone())),
+            }
+        })
+        .await
 }
 
 /// Hands the changes of a registration to a subscription.
