@@ -25,11 +25,20 @@ type holders struct {
 // holder is the work under one tenure. It belongs to the lock of holders.
 type holder struct {
 	route     string
-	scopes    int    // that have not ended
-	goroutine string // that runs the function of Run; empty without one
+	scopes    int // that have not ended
+	kind      holderKind
+	goroutine string // that has called Run or Context
 	shutsDown bool   // it has called Drain or Close, which must not wait for it
+	brief     bool   // its cancel function may be called only after the drain, which gives it just the close timeout
 	unwatch   func() bool
 }
+
+type holderKind int
+
+const (
+	functionHolder holderKind = iota // the function of LeaseClient.Run
+	handleHolder                     // what uses a handle's Context
+)
 
 // insideTenure is the context key that marks the work under a tenure.
 type insideTenure struct{ tenure *tenure }
@@ -42,9 +51,9 @@ func (c *engine) holders() *holders { return serviceOf[*holders](c) }
 
 // scope is within for work that a shutdown waits for, until the returned function is called. If a shutdown has already
 // cancelled the holders, began is false and the context has ended.
-func (t *tenure) scope(parent context.Context, route, goroutine string) (_ context.Context, end func(), began bool) {
+func (t *tenure) scope(parent context.Context, route string, kind holderKind) (_ context.Context, end func(), began bool) {
 	set := t.engine.holders()
-	began = set.begin(t, route, goroutine)
+	began = set.begin(t, route, kind, goroutineID())
 	ctx, cancel := t.within(context.WithValue(parent, insideTenure{t}, true))
 	if !began {
 		return ctx, cancel, false
@@ -56,7 +65,7 @@ func (t *tenure) scope(parent context.Context, route, goroutine string) (_ conte
 }
 
 // begin counts a scope. During a shutdown it signals the loss instead, and returns false.
-func (set *holders) begin(t *tenure, route, goroutine string) bool {
+func (set *holders) begin(t *tenure, route string, kind holderKind, goroutine string) bool {
 	set.mu.Lock()
 	defer set.mu.Unlock()
 	if set.stopping {
@@ -64,7 +73,7 @@ func (set *holders) begin(t *tenure, route, goroutine string) bool {
 		return false
 	}
 	if set.working[t] == nil {
-		h := &holder{route: route, goroutine: goroutine}
+		h := &holder{route: route, kind: kind, goroutine: goroutine}
 		h.unwatch = context.AfterFunc(t.life, func() { // nothing is left to protect
 			set.mu.Lock()
 			defer set.mu.Unlock()
@@ -136,12 +145,23 @@ func (set *holders) isStopping() bool {
 }
 
 // exemptCaller keeps a shutdown from waiting for the work that has called it, which ctx or the goroutine identifies.
-func (set *holders) exemptCaller(ctx context.Context) {
+//
+// The goroutine that has called a handle's Context may have passed it to another, and a caller that has waited for a
+// signal must have. Such a handle is therefore waited for, but briefly.
+func (set *holders) exemptCaller(ctx context.Context, afterSignal bool) {
 	goroutine := goroutineID()
 	set.mu.Lock()
 	defer set.mu.Unlock()
 	for t, h := range set.working {
-		h.shutsDown = h.shutsDown || h.goroutine == goroutine || ctx.Value(insideTenure{t}) != nil
+		inside := ctx.Value(insideTenure{t}) != nil
+		if !inside && h.goroutine != goroutine {
+			continue
+		}
+		if h.kind == functionHolder || inside && !afterSignal {
+			h.shutsDown = true
+		} else {
+			h.brief = true
+		}
 	}
 	set.wake()
 }
@@ -170,19 +190,19 @@ func (set *holders) awaitWork(late <-chan struct{}) {
 	})
 }
 
-// abandon releases the tenures of work that still runs, with a warning. With all, it also releases those of the
-// shutdown's caller.
-func (set *holders) abandon(all bool) {
+// abandon releases the tenures of the chosen work, with a warning unless that is the shutdown's caller.
+func (set *holders) abandon(chosen func(*holder) bool) {
 	var overdue []string
 	set.mu.Lock()
 	for t, h := range set.working {
+		if !chosen(h) {
+			continue
+		}
 		if !h.shutsDown && t.life.Err() == nil {
 			overdue = append(overdue, h.route)
 		}
-		if !h.shutsDown || all {
-			set.release(t)
-			set.forget(t)
-		}
+		set.release(t)
+		set.forget(t)
 	}
 	set.mu.Unlock()
 	for _, route := range overdue {

@@ -154,7 +154,7 @@ func (h *HeldKey) State() LeaseState { return h.state() }
 // Call the cancel function when the work under the key has ended. Client.Drain and Client.Close cancel the context, and
 // keep the key until that call or until their time is up, so that the next holder does not start meanwhile.
 func (h *HeldKey) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, end, _ := h.scope(parent, h.Route(), "")
+	ctx, end, _ := h.scope(parent, h.Route(), handleHolder)
 	return ctx, end
 }
 

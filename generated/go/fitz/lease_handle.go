@@ -262,7 +262,7 @@ func (x *Lease) State() LeaseState { return x.state() }
 // Call the cancel function when the work under the lease has ended. Until then, Client.Drain and Client.Close treat that
 // work like the function of LeaseClient.Run: they cancel the context, and wait before they release the lease.
 func (x *Lease) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, end, _ := x.scope(parent, x.Route(), "")
+	ctx, end, _ := x.scope(parent, x.Route(), handleHolder)
 	return ctx, end
 }
 

@@ -54,7 +54,7 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 			}
 		}
 	}()
-	err := c.Drain(draining)
+	err := c.drain(draining, true)
 	if isContext(err) {
 		err = c.Close() // which Drain has begun, and not waited for
 	}

@@ -93,7 +93,7 @@ func (l *LeaseClient) Run(
 		return err
 	}
 	defer func() { _ = lease.Release(context.WithoutCancel(ctx)) }() // also when fn panics; a failure is an event
-	working, end, began := lease.scope(ctx, route, goroutineID())
+	working, end, began := lease.scope(ctx, route, functionHolder)
 	defer end()
 	if !began {
 		return in(sdk.OpLeaseAcquire, route, errClosed)

@@ -49,9 +49,12 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 //
 // The work under a lease or a held key is the function of LeaseClient.Run, or what uses a handle's Context. It can still
 // use the client, and has until the deadline of ctx to end, or four times the close timeout if ctx has none. Work that
-// calls Drain with its own context is not waited for.
-func (c *Client) Drain(ctx context.Context) error {
-	c.holders().exemptCaller(ctx)
+// calls Drain with its own context is not waited for. With another context, a handle whose Context the calling goroutine
+// has taken gets at most the close timeout.
+func (c *Client) Drain(ctx context.Context) error { return c.drain(ctx, false) }
+
+func (c *Client) drain(ctx context.Context, afterSignal bool) error {
+	c.holders().exemptCaller(ctx, afterSignal)
 	consumers := c.queues.consumers.all()
 	for _, k := range consumers {
 		k.stop(errClosed)
@@ -94,9 +97,15 @@ func (c *Client) drainHolders(ctx context.Context) {
 		defer cancel()
 	}
 	holders.stop()
+	briefly, stop := withTimeout(patience, c.clock, c.options.limits.CloseTimeout, errLate)
+	defer stop()
+	holders.awaitWork(briefly.Done())
+	if ctx.Err() == nil {
+		holders.abandon(func(h *holder) bool { return h.brief && !h.shutsDown })
+	}
 	holders.awaitWork(patience.Done())
 	if ctx.Err() == nil {
-		holders.abandon(false)
+		holders.abandon(func(h *holder) bool { return !h.shutsDown })
 	}
 }
 
@@ -107,7 +116,7 @@ func (c *Client) drainHolders(ctx context.Context) {
 // It first cancels queue handlers and the work under leases and held keys (see Drain), and gives them a quarter of the
 // close timeout to end. It does not wait for a function of LeaseClient.Run that calls it from its own goroutine.
 func (c *Client) Close() error {
-	c.holders().exemptCaller(context.Background())
+	c.holders().exemptCaller(context.Background(), false)
 	c.closing.Do(func() { go c.close() })
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
 	defer stop()
@@ -165,7 +174,7 @@ func (c *Client) closeHolders() <-chan struct{} {
 		defer close(ended)
 		defer stop()
 		holders.awaitWork(late)
-		holders.abandon(true)
+		holders.abandon(func(*holder) bool { return true })
 	}()
 	return ended
 }

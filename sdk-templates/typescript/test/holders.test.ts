@@ -274,3 +274,22 @@ test('in a new process, only the flow that has read a signal counts as its reade
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
   assert.equal(stdout, 'true\n');
 });
+
+test('runUntilSignal waits for a handle whose signal its own flow has passed to other work', async () => {
+  const program = `
+    import { once } from 'node:events';
+    import { connect } from '@fitzwire/client';
+    const client = await connect('${url}', { closeTimeoutMs: 60_000 });
+    const lease = await client.lease.acquire('${newRoute()}', { ttlMs: 60_000 });
+    async function lead(signal) {
+      await once(signal, 'abort');
+      await new Promise(setImmediate);
+      console.log((await client.lease.query(lease.route)).held);
+      await lease.release();
+    }
+    const both = Promise.all([lead(lease.signal), client.runUntilSignal()]);
+    process.kill(process.pid, 'SIGTERM');
+    await both;`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
+  assert.equal(stdout, 'true\n');
+});

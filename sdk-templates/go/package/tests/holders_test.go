@@ -207,6 +207,55 @@ func TestDrainFindsItsCallerByTheContext(t *testing.T) {
 	}
 }
 
+// L-108: main takes a handle's Context, defers its cancel function, starts the work and drains.
+func TestDrainGivesItsCallersHandleTheCloseTimeout(t *testing.T) {
+	drains := map[string]func(outer, working context.Context, c *fitz.Client) error{
+		"no deadline": func(outer, _ context.Context, c *fitz.Client) error { return c.Drain(outer) },
+		"deadline": func(outer, _ context.Context, c *fitz.Client) error {
+			limited, cancel := context.WithTimeout(outer, time.Minute)
+			defer cancel()
+			return c.Drain(limited)
+		},
+	}
+	for _, name := range []string{"Lease.Context", "HeldKey.Context"} {
+		for how, drain := range drains {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					b, l, log := fitztest.Start(t), leaderships[name], new(warningLog)
+					c := connect(t, b, log.option())
+					err := l.run(t.Context(), c, func(working context.Context) error {
+						defer l.successor(t, b)(bounds.SDKCloseTimeoutMs * time.Millisecond)
+						must(t, drain(t.Context(), working, c))
+						return nil
+					})
+					wantCode(t, err, l.lost)
+					log.want(t, `its holder has not returned" route=`+l.route)
+				})
+			})
+		}
+	}
+}
+
+// L-108: the caller only waits for a signal, so the work under its handle runs elsewhere.
+func TestRunUntilSignalWaitsForTheHandleOfItsContext(t *testing.T) {
+	c := connect(t, fitztest.Start(t), new(warningLog).option(), fitz.WithLimits(fitz.Limits{CloseTimeout: time.Minute}))
+	held, err := c.KV().Hold(t.Context(), keyspace, "leader", nil, time.Minute, nil)
+	must(t, err)
+	signalled, signal := context.WithCancel(t.Context())
+	leading, stop := held.Context(signalled)
+	wrote := make(chan error, 1)
+	go func() {
+		defer stop()
+		<-held.Done()
+		var last fitz.Commit
+		_, err := c.Commit(t.Context(), last.Check(keyspace, "leader", held.Version()).Put(keyspace, "plan", nil, nil))
+		wrote <- err
+	}()
+	signal()
+	must(t, c.RunUntilSignal(leading))
+	must(t, <-wrote)
+}
+
 // L-108: a drain's deadline replaces the time of a close, and its handlers come first.
 func TestDrainKeepsTheClientForALastFencedWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

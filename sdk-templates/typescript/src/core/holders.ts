@@ -64,10 +64,10 @@ export class Holders {
     for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
   }
 
-  /** Lets no shutdown wait for the holders from whose flow this is called, because they wait for the shutdown. */
-  excuseCaller(): void {
+  /** Lets no shutdown wait for the caller's own holders, of a kind or all, because they wait for the shutdown. */
+  excuseCaller(kind?: HolderKind): void {
     for (const [held, holder] of this.#holders) {
-      if (!isInScope(held)) continue;
+      if (!isInScope(held) || holder.kind !== (kind ?? holder.kind)) continue;
       holder.excused = true;
       holder.done.resolve();
     }
