@@ -113,7 +113,7 @@ inside:
   - clauses: [K-18, K-21, ST-02, ST-04, W-47]
     lacks: [rejecting]
     reason: "a fault shows only while a flush is under way or when the power fails in one, and no peer can choose that moment"
-  - clauses: [E-11, Q-15, Q-20, ST-05, ST-07, ST-13, ST-15, ST-16]
+  - clauses: [E-11, Q-15, Q-20, ST-05, ST-07, ST-13, ST-15, ST-16, ST-17, ST-18, ST-19]
     reason: "needs a disk that stalls, fails or is damaged, or a session that ends at one moment inside the broker, which no peer can bring about"
   - clauses: [T-10, T-11, T-13, T-15, T-29]
     reason: "needs a power cut, a backup, or a disk that fails or is corrupt, which no peer can bring about"

@@ -5821,6 +5821,18 @@
     put: |-
       len(j.interrupted) > 0 && !fault("flow.sdk-step-after-interruption")
 
+- id: flow.sdk-repeated-step-is-silent
+  side: sdk
+  breaks: [Q-156]
+  what: does not warn of a step whose name has already returned a result
+  killed_by: [FLOW-SDK-WARNINGS]
+  edits:
+  - file: generated/go/fitz/queue_step_history.go
+    find: |-
+      if j.returned[name] {
+    put: |-
+      if j.returned[name] && !fault("flow.sdk-repeated-step-is-silent") {
+
 - id: flow.sdk-cancelled-wait-released
   side: sdk
   breaks: [Q-152]
