@@ -3813,41 +3813,19 @@ var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
 var hooks;
 var storage;
 var running = 0;
-function openScope(owner) {
+async function runInScope(owner, fn) {
   hooks ??= globalThis.process?.getBuiltinModule?.("node:async_hooks");
   storage ??= hooks && new hooks.AsyncLocalStorage();
+  if (storage === void 0) return fn();
+  const scope = { owner, open: true };
   running++;
-  return { owner, open: true };
-}
-function closeScope(scope) {
-  scope.open = false;
-  running--;
-  if (running === 0 && storage !== void 0) disable(storage);
-}
-function withScope(scope) {
-  return [...storage?.getStore()?.filter(({ open: open2 }) => open2) ?? [], scope];
-}
-async function runInScope(owner, fn) {
-  const scope = openScope(owner);
   try {
-    return await (storage === void 0 ? fn() : storage.run(withScope(scope), fn));
+    return await storage.run([...storage.getStore()?.filter(({ open: open2 }) => open2) ?? [], scope], fn);
   } finally {
-    closeScope(scope);
+    scope.open = false;
+    running--;
+    if (running === 0) disable(storage);
   }
-}
-function enterScope(scope) {
-  if (hooks === void 0 || storage === void 0 || storage.getStore()?.includes(scope)) return;
-  try {
-    storage.enterWith(withScope(scope));
-  } catch {
-    return;
-  }
-  const key2 = storage.kResourceStore;
-  if (key2 === void 0) return;
-  const resource = hooks.executionAsyncResource();
-  queueMicrotask(() => {
-    resource[key2] = resource[key2]?.filter((other) => other !== scope);
-  });
 }
 function disable(unused) {
   try {
@@ -3857,6 +3835,13 @@ function disable(unused) {
 }
 function isInScope(owner) {
   return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;
+}
+function isInSignalListener() {
+  try {
+    return hooks?.executionAsyncResource?.().constructor?.name === "Signal";
+  } catch {
+    return false;
+  }
 }
 
 // ../../generated/typescript/src/core/holders.ts
@@ -3873,32 +3858,28 @@ var Holders = class {
   /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
   watch(held) {
     held.look();
-    if (held.state === "held" && held.cancelled === void 0) {
-      const { readers } = this.#holders.get(held) ?? this.#add(held, "handle");
-      if (readers !== void 0) enterScope(readers);
-    }
+    if (held.state === "held" && held.cancelled === void 0 && !this.#holders.has(held)) this.#add(held, "handle");
     return held.signal;
   }
   #add(held, kind) {
-    const readers = kind === "handle" ? openScope(held) : void 0;
-    const holder = { kind, done: new Deferred(), readers, excused: false };
-    this.#holders.set(held, holder);
+    const done = new Deferred();
+    this.#holders.set(held, { kind, done, excused: false });
     onAbort(held.life.signal, () => {
       this.#holders.delete(held);
-      holder.done.resolve();
-      if (readers === void 0) return;
-      readers.owner = void 0;
-      closeScope(readers);
+      done.resolve();
     });
-    return holder;
   }
   /** Aborts the signals of all holders, and lets no further function start. Their tenures are still renewed. */
   cancel(closed) {
     this.cancelling.abort(closed);
     for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
   }
-  /** Lets no shutdown wait for the holders from whose flow this is called, because they wait for the shutdown. */
+  /**
+   * Lets no shutdown wait for the functions that the caller runs in, because they wait for the shutdown. A handle is
+   * never excused: whoever has read its signal may have passed that to other work.
+   */
   excuseCaller() {
+    if (isInSignalListener()) return;
     for (const [held, holder] of this.#holders) {
       if (!isInScope(held)) continue;
       holder.excused = true;
@@ -4698,8 +4679,8 @@ var Lease = class {
    * session for too long, and never waits for the network (L-95, L-96).
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
-   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost. In Node, a
-   * shutdown does not wait if it is called from the asynchronous flow that has read the signal.
+   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
+   * before a shutdown that its own work awaits.
    */
   get signal() {
     return this.#held.engine.service(Holders).watch(this.#held);
@@ -5569,7 +5550,16 @@ var LeaseClient = class extends LeaseMethods {
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    */
-  async run(route, options, fn) {
+  run(route, options, fn) {
+    const running2 = this.#run(route, options, fn).catch((error) => {
+      const { code, reason } = error ?? {};
+      if (code === "lease.lost" && reason === "client_closed") running2.catch(() => {
+      });
+      throw error;
+    });
+    return running2;
+  }
+  async #run(route, options, fn) {
     checkOptions(options, acquireOptions, this.#engine);
     const holders = this.#engine.service(Holders);
     const { signal: cancelling } = holders.cancelling;

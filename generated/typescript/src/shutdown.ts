@@ -31,12 +31,9 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
   }
 }
 
-/**
- * Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. It does not wait
- * for the caller's own holders: those of the kind `excused`, or all.
- */
-export async function drain(engine: Engine, signal: AbortSignal | undefined, excused?: HolderKind): Promise<void> {
-  engine.service(Holders).excuseCaller(excused);
+/** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
+export async function drain(engine: Engine, signal: AbortSignal | undefined): Promise<void> {
+  engine.service(Holders).excuseCaller();
   if (engine.latest !== undefined) engine.latest.taking = false;
   // Workers come first, because handlers may need the client.
   const drained = workersOf(engine).map((worker) => worker.drain());

@@ -33,8 +33,7 @@ export async function runUntilSignal(engine: Engine): Promise<void> {
   try {
     await stopping.promise;
     stops.push(engine.clock.setTimer(slowDrainMs, () => logSlowDrain(engine)));
-    // This flow has only waited, so the work under a handle whose signal it has read runs in another.
-    await drain(engine, undefined, 'function');
+    await drain(engine, undefined);
     failed.throwIfAborted();
     if (!signalled) throw engine.closed;
   } finally {

@@ -193,16 +193,12 @@ const handles = {
   },
 };
 
-/** Reads a handle's signal in a flow other than the caller's. */
-const signalElsewhere = (handle: { signal: AbortSignal }): Promise<AbortSignal> =>
-  new Promise((resolve) => setImmediate(() => resolve(handle.signal)));
-
 for (const [noun, { scheme, take, isTaken, fields }] of Object.entries(handles)) {
   for (const way of ['close', 'drain'] as const) {
     test(`${way} renews a ${noun} whose signal was read until it is disposed`, async (t) => {
       const { client, clock, events, warnings } = await service(t, 20_000);
       const handle = await take(client, newRoute(scheme), 9000);
-      const signal = await signalElsewhere(handle);
+      const { signal } = handle;
       const losses: unknown[] = [];
       events.on('fitz.lease.lost', ({ error }) => losses.push(error));
       const ended = client[way]();
@@ -219,7 +215,7 @@ for (const [noun, { scheme, take, isTaken, fields }] of Object.entries(handles))
     test(`${way} releases a ${noun} that the program keeps, with a warning`, async (t) => {
       const { client, clock, warnings } = await service(t, 1000);
       const handle = await take(client, newRoute(scheme), ttlMs);
-      await signalElsewhere(handle);
+      assert(!handle.signal.aborted);
       const ended = client[way]();
       await clock.pass((way === 'drain' ? 1000 : 500) - 1);
       assert(await isTaken(handle.route));
@@ -229,15 +225,12 @@ for (const [noun, { scheme, take, isTaken, fields }] of Object.entries(handles))
       assert.deepEqual([await isTaken(handle.route), warnings()], [false, [warning]]);
     });
 
-    test(`${way} waits neither for a ${noun} whose signal its flow has read, nor for an unread one`, async (t) => {
+    test(`${way} does not wait for a ${noun} whose signal is unread`, async (t) => {
       const { client, warnings } = await service(t);
-      const [own, bare] = [await take(client, newRoute(scheme), ttlMs), await take(client, newRoute(scheme), ttlMs)];
-      if ('extend' in bare) await new Promise(setImmediate).then(() => bare.extend(ttlMs));
-      const { signal } = own;
-      await new Promise(setImmediate);
+      const bare = await take(client, newRoute(scheme), ttlMs);
+      if ('extend' in bare) await bare.extend(ttlMs);
       await client[way]();
-      assert.deepEqual([await isTaken(own.route), await isTaken(bare.route)], [false, false]);
-      assert.deepEqual([signal.aborted, warnings()], [true, []]);
+      assert.deepEqual([await isTaken(bare.route), warnings()], [false, []]);
     });
   }
 }
@@ -245,7 +238,7 @@ for (const [noun, { scheme, take, isTaken, fields }] of Object.entries(handles))
 test("a drain takes a key's last value, and gives a function longer than a handle", async (t) => {
   const { client, clock, warnings } = await service(t, 1000);
   const [leader, held] = [await lead(client), await kv(client).hold(newRoute('kv'), 'leader', '', ttlMs)];
-  await signalElsewhere(held);
+  assert(!held.signal.aborted);
   const drained = client.drain();
   await held.setValue('last');
   await clock.pass(1000);
@@ -255,41 +248,56 @@ test("a drain takes a key's last value, and gives a function longer than a handl
   await drained;
 });
 
-// The test runner tracks promises from the start, which a program does not.
-test('in a new process, only the flow that has read a signal counts as its reader', async () => {
-  const program = `
-    import { once } from 'node:events';
-    import { connect } from '@fitzwire/client';
-    const client = await connect('${url}', { closeTimeoutMs: 60_000 });
-    async function lead() {
-      const lease = await client.lease.acquire('${newRoute()}', { ttlMs: 60_000 });
-      const aborted = once(lease.signal, 'abort');
+const leaders = {
+  'a handle': `
+    const lease = await client.lease.acquire(route, { ttlMs: 60_000 });
+    const leading = work(lease.signal).then(() => lease.release());
+    const stopped = stop();
+    process.kill(process.pid, 'SIGTERM');
+    await Promise.all([leading, stopped]);`,
+  'a function that is awaited afterwards': `
+    const stopped = stop();
+    const leading = client.lease.run(route, { ttlMs: 60_000 }, (_, signal) => {
       process.kill(process.pid, 'SIGTERM');
-      await aborted;
-      await new Promise(setImmediate);
-      console.log((await client.lease.query(lease.route)).held);
-      await lease.release();
-    }
-    await Promise.all([lead(), client.runUntilSignal()]);`;
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
-  assert.equal(stdout, 'true\n');
-});
+      return work(signal);
+    });
+    await stopped;
+    await leading.catch(() => {});`,
+};
+const stops = {
+  runUntilSignal: 'client.runUntilSignal()',
+  'a drain after a signal': `once(process, 'SIGTERM').then(() => client.drain())`,
+};
 
-test('runUntilSignal waits for a handle whose signal its own flow has passed to other work', async () => {
+/** Runs a leader in a process of its own, and asserts that its lease outlasts its last request. */
+async function assertKeptInProcess(leader: string, stop: string): Promise<void> {
   const program = `
     import { once } from 'node:events';
     import { connect } from '@fitzwire/client';
-    const client = await connect('${url}', { closeTimeoutMs: 60_000 });
-    const lease = await client.lease.acquire('${newRoute()}', { ttlMs: 60_000 });
-    async function lead(signal) {
+    const [client, route] = [await connect('${url}', { closeTimeoutMs: 60_000 }), '${newRoute()}'];
+    const stop = () => ${stop};
+    async function work(signal) {
       await once(signal, 'abort');
       await new Promise(setImmediate);
-      console.log((await client.lease.query(lease.route)).held);
-      await lease.release();
+      console.log((await client.lease.query(route)).held);
     }
-    const both = Promise.all([lead(lease.signal), client.runUntilSignal()]);
-    process.kill(process.pid, 'SIGTERM');
-    await both;`;
+    ${leader}`;
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
   assert.equal(stdout, 'true\n');
-});
+}
+
+for (const [noun, leader] of Object.entries(leaders)) {
+  for (const [way, stop] of Object.entries(stops)) {
+    test(`${way} waits for ${noun}`, () => assertKeptInProcess(leader, stop));
+  }
+}
+
+test('a signal listener that a function has added waits for that function', () =>
+  assertKeptInProcess(
+    `await client.lease.run(route, { ttlMs: 60_000 }, (_, signal) => {
+      process.once('SIGTERM', stop);
+      process.kill(process.pid, 'SIGTERM');
+      return work(signal);
+    }).catch(() => {});`,
+    'client.drain()',
+  ));

@@ -184,8 +184,8 @@ export class HeldKey implements AsyncDisposable {
    * `kv.hold_lost`, also when the client closes. That is before the key can expire, and never waits for the network.
    *
    * Reading it tells the client that work runs under the key. A close or drain then aborts the signal, and extends the
-   * key until you release it or the shutdown's time is up. So release the key even if it is lost. In Node, `close`
-   * and `drain` do not wait if they are called from the asynchronous flow that has read the signal.
+   * key until you release it or the shutdown's time is up. So release the key even if it is lost, and before a
+   * shutdown that its own work awaits.
    */
   get signal(): AbortSignal {
     return this.#holding.engine.service(Holders).watch(this.#holding);

@@ -2,7 +2,7 @@
 
 import { Deferred, onAbort } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
-import { closeScope, enterScope, isInScope, openScope, runInScope, type Scope } from '../base/scope.js';
+import { isInScope, isInSignalListener, runInScope } from '../base/scope.js';
 import type { Tenure } from './tenure.js';
 
 type Holdable = Tenure<FitzError, unknown>;
@@ -14,8 +14,6 @@ interface Holder {
   readonly kind: HolderKind;
   /** Resolves when the tenure has ended, or when no shutdown may wait for it. */
   readonly done: Deferred<void>;
-  /** Contains the flows that have read a handle's signal. */
-  readonly readers: Scope | undefined;
   excused: boolean;
 }
 
@@ -36,26 +34,17 @@ export class Holders {
   /** Returns a handle's signal to the program, whose work under it lasts until the handle is released. */
   watch(held: Holdable): AbortSignal {
     held.look();
-    // After the cancellation the reader may be a listener, which runs in the shutdown's own flow.
-    if (held.state === 'held' && held.cancelled === undefined) {
-      const { readers } = this.#holders.get(held) ?? this.#add(held, 'handle');
-      if (readers !== undefined) enterScope(readers);
-    }
+    if (held.state === 'held' && held.cancelled === undefined && !this.#holders.has(held)) this.#add(held, 'handle');
     return held.signal;
   }
 
-  #add(held: Holdable, kind: HolderKind): Holder {
-    const readers = kind === 'handle' ? openScope(held) : undefined;
-    const holder = { kind, done: new Deferred<void>(), readers, excused: false };
-    this.#holders.set(held, holder);
+  #add(held: Holdable, kind: HolderKind): void {
+    const done = new Deferred<void>();
+    this.#holders.set(held, { kind, done, excused: false });
     onAbort(held.life.signal, () => {
       this.#holders.delete(held);
-      holder.done.resolve();
-      if (readers === undefined) return;
-      readers.owner = undefined; // the flows may live much longer, and must not keep the handle
-      closeScope(readers);
+      done.resolve();
     });
-    return holder;
   }
 
   /** Aborts the signals of all holders, and lets no further function start. Their tenures are still renewed. */
@@ -64,10 +53,14 @@ export class Holders {
     for (const held of [...this.#holders.keys()]) held.cancelHolder(closed);
   }
 
-  /** Lets no shutdown wait for the caller's own holders, of a kind or all, because they wait for the shutdown. */
-  excuseCaller(kind?: HolderKind): void {
+  /**
+   * Lets no shutdown wait for the functions that the caller runs in, because they wait for the shutdown. A handle is
+   * never excused: whoever has read its signal may have passed that to other work.
+   */
+  excuseCaller(): void {
+    if (isInSignalListener()) return;
     for (const [held, holder] of this.#holders) {
-      if (!isInScope(held) || holder.kind !== (kind ?? holder.kind)) continue;
+      if (!isInScope(held)) continue;
       holder.excused = true;
       holder.done.resolve();
     }

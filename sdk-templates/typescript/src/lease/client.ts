@@ -86,7 +86,21 @@ export class LeaseClient extends LeaseMethods {
    * When the client closes or drains, the signal aborts as for a lost lease, with the reason `client_closed`. The lease
    * is renewed until fn has ended or the shutdown's time is up, so that the next holder does not start before.
    */
-  async run<T>(
+  run<T>(
+    route: string,
+    options: AcquireOptions,
+    fn: (lease: Lease, signal: AbortSignal) => Promise<T> | T,
+  ): Promise<T> {
+    const running: Promise<T> = this.#run(route, options, fn).catch((error: unknown) => {
+      // A program may await this only after its shutdown, and Node must not end the process for it meanwhile.
+      const { code, reason } = (error ?? {}) as { code?: string; reason?: string };
+      if (code === 'lease.lost' && reason === 'client_closed') running.catch(() => {});
+      throw error;
+    });
+    return running;
+  }
+
+  async #run<T>(
     route: string,
     options: AcquireOptions,
     fn: (lease: Lease, signal: AbortSignal) => Promise<T> | T,

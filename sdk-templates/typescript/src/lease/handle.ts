@@ -180,8 +180,8 @@ export class Lease implements AsyncDisposable {
    * session for too long, and never waits for the network (L-95, L-96).
    *
    * Reading it tells the client that work runs under the lease. A close or drain then aborts the signal, and renews the
-   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost. In Node,
-   * `close` and `drain` do not wait if they are called from the asynchronous flow that has read the signal.
+   * lease until you release it or the shutdown's time is up. So release the lease even if it is lost, and
+   * before a shutdown that its own work awaits.
    */
   get signal(): AbortSignal {
     return this.#held.engine.service(Holders).watch(this.#held);
