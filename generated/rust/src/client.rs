@@ -310,8 +310,8 @@ impl Client {
     /// what is running is waited for, transactions and transfers too, but no acquire in line and no receive that waits.
     /// When the call is given up, the client closes without waiting any longer.
     ///
-    /// The cancelled work gets four times the close timeout. A lease or held key with a pending
-    /// [`ended`](crate::Lease::ended) is reported as lost at the same point, and gets the close timeout for its
+    /// The cancelled work gets four times the close timeout. A lease or held key that is
+    /// [watched](crate::Lease::ended) is reported as lost at the same point, and gets the close timeout for its
     /// release.
     pub async fn drain(&self) {
         shutdown::drain(self.open.engine()).await;
@@ -321,8 +321,8 @@ impl Client {
     /// waits for that, all within the close timeout. A connected client also flushes its outboxes; messages that remain
     /// are logged. It can be called again, and continues when the call is dropped; calls that are running fail with
     /// `conn.closed`. The lease of a [`run`](LeaseClient::run) is released only after its cancelled work is gone, and
-    /// a handle with a pending [`ended`](crate::Lease::ended) only when the program releases or drops it. Both get a
-    /// quarter of the close timeout.
+    /// a [watched](crate::Lease::ended) handle only when the program releases or drops it. Both get a quarter of the
+    /// close timeout.
     pub async fn close(&self) {
         shutdown::request_close(self.open.engine()).await;
     }

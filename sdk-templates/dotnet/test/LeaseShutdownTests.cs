@@ -149,7 +149,7 @@ public sealed class LeaseShutdownTests : IAsyncLifetime
     public async Task AHandleWhoseTokenWasReadIsKeptUntilItIsDisposed(string kind, string how)
     {
         Handle handle = await Handle.TakeAsync(_client, kind);
-        Task lost = handle.LostAsync();
+        Task lost = Task.Delay(Timeout.Infinite, handle.ReadToken()).Quietly(); // read by the shutdown's caller
         Task ended = ShutDownAsync(_client, how);
         await lost.WaitAsync(Patience);
         if (how != "close") await _client.Kv.PutAsync(Keys, "last", "write");
@@ -188,16 +188,13 @@ public sealed class LeaseShutdownTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("lease", "close", true)]
-    [InlineData("lease", "drain", true)]
-    [InlineData("key", "close", true)]
-    [InlineData("key", "signal", true)]
-    [InlineData("key", "close", false)]
-    [InlineData("key", "drain", false)]
-    public async Task AShutdownDoesNotWaitForItsCallersHandleOrAnUnwatchedOne(string kind, string how, bool reads)
+    [InlineData("lease", "close")]
+    [InlineData("key", "close")]
+    [InlineData("key", "drain")]
+    [InlineData("key", "signal")]
+    public async Task AShutdownDoesNotWaitForAnUnwatchedHandle(string kind, string how)
     {
         Handle handle = await Handle.TakeAsync(_client, kind);
-        if (reads) Assert.False(handle.ReadToken().IsCancellationRequested);
         await ShutDownAsync(_client, how).WaitAsync(Patience);
         Assert.True(handle.ReadToken().IsCancellationRequested);
         Assert.False(await IsTakenAsync(_rival, kind));

@@ -131,10 +131,10 @@ impl Tenure {
         .await
     }
 
-    /// Waits for the program until the tenure has ended or is cancelled, and returns how it was lost. A shutdown that
-    /// finds this pending waits for the program's release (L-108).
+    /// Waits for the program until the tenure has ended or is cancelled, and returns how it was lost. A later
+    /// shutdown waits for the program's release (L-108).
     pub async fn watch(self: Arc<Self>) -> Option<Error> {
-        let _watched = self.engine.state::<Scopes>().watch(&self);
+        self.engine.state::<Scopes>().watch(&self);
         tokio::select! {
             biased;
             end = self.ended() => end.lost,

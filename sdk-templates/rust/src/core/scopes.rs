@@ -1,8 +1,8 @@
 //! The work of a client's holders, which a shutdown cancels before it releases their leases and held keys (L-108).
 //!
-//! Such work is a scoped form, or the program's own while it waits for a handle's loss. A cancelled tenure looks lost
-//! to its work, but is renewed until that work is gone. Otherwise the next holder would start while this one still
-//! writes.
+//! Such work is a scoped form, or the program's own once it has waited for a handle's loss. A cancelled tenure looks
+//! lost to its work, but is renewed until that work is gone. Otherwise the next holder would start while this one
+//! still writes.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -81,8 +81,9 @@ impl Work {
 pub(crate) struct Scopes {
     /// By the address of their tenure. A handle is added when a shutdown cancels it.
     running: Mutex<BTreeMap<usize, Work>>,
-    /// The tenures whose loss the program is waiting for, each with the number of those waits.
-    watched: Mutex<BTreeMap<usize, (Arc<Tenure>, usize)>>,
+    /// The tenures whose loss the program has waited for, until they end. A loop around `select!` drops its wait for
+    /// each write, so a pending wait is not required.
+    watched: Mutex<BTreeMap<usize, Arc<Tenure>>>,
     /// Happens when a shutdown cancels the work. No further work starts.
     pub cancelled: Once<()>,
     /// Happens when a close has cancelled the work.
@@ -120,17 +121,12 @@ impl Scopes {
         Ok(Scope { scopes: self, lease: Arc::clone(lease) })
     }
 
-    /// Notes that the program waits for the loss of a tenure, until the result is dropped.
-    pub fn watch(&self, tenure: &Arc<Tenure>) -> impl Drop + use<'_> {
-        let key = address(tenure);
-        lock(&self.watched).entry(key).or_insert_with(|| (Arc::clone(tenure), 0)).1 += 1;
-        Finally(move || {
-            let mut watched = lock(&self.watched);
-            match watched.get_mut(&key) {
-                Some((_, waits)) if *waits > 1 => *waits -= 1,
-                _ => _ = watched.remove(&key),
-            }
-        })
+    /// Notes that the program waits for the loss of a tenure.
+    pub fn watch(&self, tenure: &Arc<Tenure>) {
+        let mut watched = lock(&self.watched);
+        if !tenure.end.happened() {
+            watched.insert(address(tenure), Arc::clone(tenure)); // with the lock, or its end could miss the entry
+        }
     }
 
     /// Notes that the calling work, and any that encloses it, awaits a shutdown until the result is dropped.
@@ -153,7 +149,7 @@ impl Scopes {
     pub fn cancel(&self, by: Shutdown) {
         let mut running = lock(&self.running);
         self.cancelled.set(());
-        for (tenure, _) in lock(&self.watched).values().filter(|(tenure, _)| !tenure.end.happened()) {
+        for tenure in lock(&self.watched).values().filter(|tenure| !tenure.end.happened()) {
             running.entry(address(tenure)).or_insert_with(|| Work::new(tenure, Ending::Releases));
         }
         for work in running.values().filter(|work| by == Shutdown::Close || work.is_awaited(by)) {
@@ -217,6 +213,7 @@ impl Scopes {
 
     /// Tells a waiting shutdown that a tenure has ended, which it then need not protect.
     pub fn tenure_ended(&self, tenure: &Tenure) {
+        lock(&self.watched).remove(&address(tenure));
         let mut running = lock(&self.running);
         if running.get(&address(tenure)).is_some_and(|work| work.ending == Ending::Releases) {
             running.remove(&address(tenure));

@@ -229,10 +229,10 @@ impl Lease {
     /// session for too long, and never waits for the network (L-95, L-96). Any number can wait, also in tasks that do
     /// not have the handle.
     ///
-    /// A close or drain that finds this future pending, that is polled and not dropped, reports the loss but keeps
-    /// renewing until the handle is released or dropped. So the next holder cannot start during the last writes. A
-    /// drain waits for that for the close timeout, and a close for a quarter of it; then a warning is logged. A handle
-    /// without such a future is released without waiting.
+    /// Once this future has been polled, a shutdown reports the loss but keeps renewing until the handle is released or
+    /// dropped. So the next holder cannot start during the last writes. A drain waits for that for the close timeout,
+    /// and a close for a quarter of it; then a warning is logged. So release the handle before you close the client
+    /// from its own work. Any other handle is released without waiting.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         Arc::clone(&self.0.held.tenure).watch()
     }

@@ -290,10 +290,25 @@ fn a_watched_lease_is_renewed_until_it_is_released_or_dropped() {
 }
 
 #[test]
-fn a_lease_that_is_not_watched_any_more_delays_no_shutdown() {
+fn a_lease_is_kept_during_a_write_between_two_waits_for_its_loss() {
     in_virtual_time(async |stop, clock, _, client, rival| {
         let lease = client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
         assert!(lease.ended().now_or_never().is_none());
+        let write = async {
+            clock.sleep(GRACE / 2).await;
+            assert!(is_held(rival, LEADER).await, "{stop:?}");
+            assert_eq!(lease.ended().await.unwrap().lease_lost(), Some(LeaseLostReason::ClientClosed));
+            drop(lease);
+        };
+        tokio::join!(write, stop.of(client));
+        assert!(clock.now() < GRACE && !is_held(rival, LEADER).await, "{stop:?}");
+    });
+}
+
+#[test]
+fn a_lease_that_was_never_watched_delays_no_shutdown() {
+    in_virtual_time(async |stop, clock, _, client, rival| {
+        let lease = client.lease().acquire(LEADER, AcquireOptions::ttl(HOUR)).await.unwrap();
         let unpolled = lease.ended();
         stop.of(client).await;
         assert!(clock.now() < SECOND && !is_held(rival, LEADER).await, "{stop:?}");

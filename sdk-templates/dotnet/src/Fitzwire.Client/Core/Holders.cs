@@ -7,7 +7,7 @@ namespace Fitzwire;
 /// </summary>
 internal sealed class Holders(Engine engine) : Service
 {
-    /// <summary>The scopes, of any client, whose functions the caller runs in, or whose tokens it has read.</summary>
+    /// <summary>The scopes, of any client, whose functions the caller runs in.</summary>
     private static readonly AsyncLocal<Scope[]?> Inside = new();
 
     private readonly Dictionary<ITenure, Scope> _open = []; // until their leases or keys end
@@ -51,15 +51,14 @@ internal sealed class Holders(Engine engine) : Service
     });
 
     /// <summary>
-    /// Adds a handle whose lost token the caller reads, until it ends. If a shutdown has begun to cancel work, the
-    /// token is cancelled at once.
+    /// Adds a handle whose lost token the caller reads, until it ends. The caller does not count as its work, because
+    /// it often passes the token on. If a shutdown has begun to cancel work, the token is cancelled at once.
     /// </summary>
     public void Watch(ITenure tenure)
     {
         if (tenure.Life.IsCancellationRequested) return;
         bool isNew = !_open.ContainsKey(tenure);
         Scope scope = Open(tenure);
-        if (scope.Working is null) MarkCaller(scope); // reading the token does not make the caller part of a function
         if (isNew && _closed is not null) Cancel(scope, _closed);
     }
 

@@ -57,8 +57,7 @@ public class HeldKey : IAsyncDisposable
     /// <remarks>
     /// Once this has been read, a drain or a close of the client cancels the token and keeps the key until you
     /// release or dispose it, so do that when your work has stopped. When the shutdown's time is up, the key is
-    /// released with a warning. A shutdown does not wait for the key if the method that read the token calls it,
-    /// directly or through code that it calls or starts afterwards.
+    /// released with a warning. So release it before you close the client from its own work.
     /// </remarks>
     public virtual CancellationToken LostToken => Hold.WatchLoss();
 
