@@ -1336,9 +1336,9 @@
   killed_by: [SCOPED-RELEASE]
   edits:
   - file: generated/go/fitz/lease_client.go
-    find: working, end, began := lease.scope(ctx, route, goroutineID())
+    find: working, end, began := lease.scope(ctx, route, functionHolder)
     put: |-
-      working, end, began := lease.scope(ctx, route, goroutineID())
+      working, end, began := lease.scope(ctx, route, functionHolder)
       if fault("sdk.scoped-releases-early") {
       	context.AfterFunc(ctx, func() { _ = lease.Release(context.WithoutCancel(ctx)) })
       }
