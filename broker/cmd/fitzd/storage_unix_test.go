@@ -325,6 +325,30 @@ type virtual struct {
 	*testing.T
 	*broker.Broker
 	clock *clock.Manual
+
+	versionWritten atomic.Bool // and not synced yet
+	versionSynced  chan struct{}
+}
+
+// noteVersion follows the writes and fsyncs of the file VERSION.
+func (v *virtual) noteVersion(op errorfs.Op) {
+	if op.Path != "data/VERSION" {
+		return
+	}
+	v.versionWritten.Store(op.Kind == errorfs.OpFileWriteAt)
+	if op.Kind == errorfs.OpFileSyncData {
+		select {
+		case v.versionSynced <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// awaitVersion waits for the fsync that follows a write by up to a second of real time.
+func (v *virtual) awaitVersion() {
+	for v.versionWritten.Load() {
+		<-v.versionSynced
+	}
 }
 
 func startVirtual(t *testing.T, before func(), options ...broker.Option) *virtual {
@@ -332,11 +356,12 @@ func startVirtual(t *testing.T, before func(), options ...broker.Option) *virtua
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := storetest.Watch(smallDisk{vfs.NewMem(), t.TempDir(), 1 << 40}, func(errorfs.Op) error {
+	v := &virtual{T: t, clock: clock.NewManual(storetest.Start), versionSynced: make(chan struct{}, 1)}
+	files := storetest.Watch(smallDisk{vfs.NewMem(), t.TempDir(), 1 << 40}, func(op errorfs.Op) error {
 		before()
+		v.noteVersion(op)
 		return nil
 	})
-	v := &virtual{T: t, clock: clock.NewManual(storetest.Start)}
 	v.Broker, err = broker.Start(t.Context(), c, append(options, broker.WithClock(v.clock), broker.WithDisk(func() (store.Engine, error) {
 		return disk.Open(disk.Options{Dir: "data", Limits: &c.Limits, FS: files, Fail: func(err error) { panic(err) }})
 	}))...)
@@ -363,6 +388,7 @@ func (v *virtual) advance(d time.Duration) {
 func TestNothingIsWrittenWithoutDurableDomains(t *testing.T) {
 	var operations atomic.Int64
 	v := startVirtual(t, func() { operations.Add(1) })
+	v.awaitVersion()
 	atStart := operations.Load()
 	v.dial().useVolatile()
 	for range 120 {
