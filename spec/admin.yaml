@@ -4,6 +4,7 @@
 # that is not optional is in every answer.
 # A path's least role is viewer. If it is guarded or changes something, it is operator with a required parameter family, and otherwise
 # admin. The key role overrides that. A token for one family gets only the paths that have that parameter or are scoped.
+# A path with a handler gets a struct of its parameters and a method of an interface, in generated/go/admindispatch.
 # Every path says with the key audit what the audit log records of it (A-78).
 title: Fitz admin interface
 doc: >-
@@ -286,14 +287,15 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_messages:
     path: /v1/queues/messages
+    handler: queue
     audit: read
     guarded: true
     doc: "The messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
-      - {name: state, type: string, example: dead, doc: "Lists only the messages that are ready, delayed, blocked, reserved or dead."}
-      - {name: after, type: string, example: "0", doc: "Lists the messages with a higher ID: the member next of the previous page."}
+      - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {name: state, type: string, values: [ready, delayed, blocked, reserved, dead], example: dead, doc: "Lists only the messages that are ready, delayed, blocked, reserved or dead."}
+      - {name: after, type: u64, example: "0", doc: "Lists the messages with a higher ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
       - {name: max_bytes, type: u32, example: "200", doc: "Cuts each body to this many bytes, at least 1. By default it is complete."}
     answers:
@@ -305,12 +307,13 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_groups:
     path: /v1/queues/groups
+    handler: queue
     audit: read
     guarded: true
     doc: "The groups of a queue that have a blocked message, each with its first message."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
       - status: 200
@@ -321,14 +324,15 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_job:
     path: /v1/queues/job
+    handler: queue
     audit: read
     guarded: true
     doc: "The state, progress and result of one job."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: id, type: string, required: true, example: "2", doc: "The job's ID."}
-      - {name: recent, type: string, example: "true", doc: "If true, a job without a record is also looked up among the family's latest endings (queue_endings_max), which are kept in memory."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: id, type: u64, required: true, example: "2", doc: "The job's ID."}
+      - {name: recent, type: bool, example: "true", doc: "If true, a job without a record is also looked up among the family's latest endings (queue_endings_max), which are kept in memory."}
     answers:
       - status: 200
         type: queue_job
@@ -338,13 +342,14 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_finished:
     path: /v1/queues/finished
+    handler: queue
     audit: read
     guarded: true
     doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: before, type: string, example: "900", doc: "Lists the jobs with a lower ID: the member next of the previous page."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: before, type: u64, example: "900", doc: "Lists the jobs with a lower ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
       - {name: max_bytes, type: u32, example: "200", doc: "Cuts each result to this many bytes, at least 1. By default it is complete."}
     answers:
@@ -356,27 +361,15 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_configure:
     path: /v1/queues/configure
+    handler: queue
     audit: policy_change
     guarded: true
     changes: true
     doc: "Changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
-      - {name: paused, type: string, example: "false", doc: "true stops deliveries, and false resumes them."}
-      - {name: concurrency, type: u32, example: "10", doc: "The most reservations at once."}
-      - {name: rate, type: u32, example: "50", doc: "The most deliveries in each period. Resetting it also resets the period and the burst."}
-      - {name: rate_period_ms, type: string, example: "1000", doc: "The period of the rate. The default is one second."}
-      - {name: burst, type: u32, example: "5", doc: "The most deliveries at once after an idle time."}
-      - {name: group_concurrency, type: u32, example: "1", doc: "The most reservations of one group at once."}
-      - {name: max_attempts, type: u32, example: "5", doc: "The attempts of a message without a limit of its own."}
-      - {name: first_backoff_ms, type: string, example: "1000", doc: "The backoff after the first failed attempt."}
-      - {name: longest_backoff_ms, type: string, example: "60000", doc: "The backoff at which the doubling ends."}
-      - {name: keep_finished_ms, type: string, example: "3600000", doc: "How long the record of a finished job stays."}
-      - {name: keep_dead_ms, type: string, example: "604800000", doc: "How long a dead letter stays. Older ones are deleted."}
-      - {name: group_rate, type: u32, example: "2", doc: "The most deliveries of one group in each period. Resetting it also resets its period."}
-      - {name: group_rate_period_ms, type: string, example: "1000", doc: "The period of the group rate. The default is one second."}
-      - {name: hold_on_dead, type: string, example: "false", doc: "If true, a dead letter holds its group until it is retried or dropped."}
+      - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {include: policy_settings}
       - {name: endings, type: string, example: "stream://acme/jobs/endings", doc: "The stream that gets a record of each job that ends, or none."}
     answers:
       - {status: 200, type: changed, doc: "The policy is synced to disk. The count is 1.", example: {count: 1, bytes: 0}}
@@ -384,100 +377,107 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, the family has no room for another queue, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_cancel:
     path: /v1/queues/cancel
+    handler: queue
     audit: deletion
     guarded: true
     changes: true
     doc: "Removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
-      - {name: free_slots, type: string, example: "false", doc: "If true, also removes reserved messages whose session has ended, and frees their slots and those of cancelled jobs at once, even if their handlers may still run."}
+      - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: free_slots, type: bool, example: "false", doc: "If true, also removes reserved messages whose session has ended, and frees their slots and those of cancelled jobs at once, even if their handlers may still run."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_run_now:
     path: /v1/queues/run
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Ends the delay of jobs. Jobs that are not delayed stay as they are, and are not counted."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure or a snooze. Send a long list in the body instead of the URL."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure or a snooze. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk.", example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_add:
     path: /v1/queues/dead/add
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Makes dead letters of jobs that are ready, delayed or blocked. They keep their last error."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure. Send a long list in the body instead of the URL."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all for the jobs that wait after a failure. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk.", example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_free_slots:
     path: /v1/queues/free
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Lets reservations expire now whose job is cancelled or whose session has ended, even if their handlers may still run. It removes no job."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated job IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count is that of the slots.", example: {count: 2, bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_pause:
     path: /v1/queues/pause
+    handler: queue
     audit: policy_change
     guarded: true
     changes: true
     doc: "Pauses a queue or one of its groups, and replaces an operator's earlier pause."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: group, type: string, example: "customer-7", doc: "The group. By default it is the whole queue."}
-      - {name: duration_ms, type: string, example: "600000", doc: "How long, from 1 to queue_pause_ms_max. By default it lasts until it is resumed."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: group, type: string, bound: queue_group_bytes_max, example: "customer-7", doc: "The group. By default it is the whole queue."}
+      - {name: duration_ms, type: u64, min: 1, max: queue_pause_ms_max, example: "600000", doc: "How long, from 1 to queue_pause_ms_max. By default it lasts until it is resumed."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count is 1.", example: {count: 1, bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, queue_paused_groups_max is reached, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_resume:
     path: /v1/queues/resume
+    handler: queue
     audit: policy_change
     guarded: true
     changes: true
     doc: "Ends the pause of a queue or a group, also one that a worker has asked for. Resuming a queue leaves its groups paused."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
-      - {name: group, type: string, example: "customer-7", doc: "The group. By default it is the whole queue."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: group, type: string, bound: queue_group_bytes_max, example: "customer-7", doc: "The group. By default it is the whole queue."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count is 1.", example: {count: 1, bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_flow:
     path: /v1/queues/flow
+    handler: queue
     audit: read
     guarded: true
     doc: "The flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
-      - {name: id, type: string, required: true, example: "3", doc: "The job's ID."}
-      - {name: step, type: string, example: approval, doc: "A step of that job, to get its value, or all its jobs in addition."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
+      - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
+      - {name: step, type: string, bound: queue_step_name_bytes_max, example: approval, doc: "A step of that job, to get its value, or all its jobs in addition."}
     answers:
       - status: 200
         type: flow
@@ -487,31 +487,34 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, or the step's value is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_flow_retry:
     path: /v1/queues/flow/retry
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
-      - {name: id, type: string, required: true, example: "3", doc: "The job's ID."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
+      - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
     answers:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count leaves out the jobs that died of those dead letters.", example: {count: 1, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes. Some of the jobs may have been retried.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_signal:
     path: /v1/queues/signal
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Gives a step of a job its value, and wakes the job if it waits for that step."
     body: "The value, of up to queue_result_bytes_max bytes. It may be empty, and is not logged."
+    body_bound: queue_result_bytes_max
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
-      - {name: id, type: string, required: true, example: "3", doc: "The job's ID."}
-      - {name: step, type: string, required: true, example: approval, doc: "The step's name."}
-      - {name: replace, type: string, example: "false", doc: "true replaces the step's value. The step must have one, and the job must not be running."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
+      - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
+      - {name: step, type: string, bound: queue_step_name_bytes_max, required: true, example: approval, doc: "The step's name."}
+      - {name: replace, type: bool, example: "false", doc: "true replaces the step's value. The step must have one, and the job must not be running."}
     answers:
       - {status: 200, type: changed, doc: "The value is synced to disk. The count is 1.", example: {count: 1, bytes: 3}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -519,12 +522,13 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open, there is no room for the value, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_stopped_groups:
     path: /v1/queues/groups/stopped
+    handler: queue
     audit: read
     guarded: true
     doc: "The groups of a queue that are paused or held by a dead letter."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
     answers:
       - status: 200
@@ -535,14 +539,15 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_search:
     path: /v1/queues/dead/search
+    handler: queue
     audit: read
     guarded: true
     doc: "Examines one page of a queue's dead letters, and returns those that match. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: text, type: string, example: "k", doc: "What the error, body, group, unique key or a header must contain, in any case; or an ID. By default all match."}
-      - {name: after, type: string, example: "0", doc: "Examines the dead letters with a higher ID: the member next of the previous page."}
+      - {name: after, type: u64, example: "0", doc: "Examines the dead letters with a higher ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "How many to examine, at least 1. It is never more than admin_page_items_max, which is the default."}
     answers:
       - status: 200
@@ -670,12 +675,13 @@ paths:
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queues:
     path: /v1/queues
+    handler: queue
     audit: none
     doc: "Queues of a family with their backlog. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
-      - {name: after, type: string, example: "queue://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
+      - {name: selector, type: selector, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: after, type: route, example: "queue://acme/a/a", doc: "Lists the routes after this one: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
     answers:
       - status: 200
@@ -686,14 +692,16 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_letters:
     path: /v1/queues/dead
+    handler: queue
     audit: read
     guarded: true
     doc: "Dead letters with their bodies. One listing runs at a time; others wait for it."
+    large_items: true
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
+      - {name: selector, type: selector, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
-      - {name: large_bodies, type: string, example: none, doc: "Which bodies larger than one record are included: all, which is the default, none, or those of these comma-separated message IDs."}
+      - {name: large_bodies, type: ids, example: none, doc: "Which bodies larger than one record are included: all, which is the default, none, or those of these comma-separated message IDs."}
     answers:
       - status: 200
         type: dead_letters
@@ -703,42 +711,45 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_retry:
     path: /v1/queues/dead/retry
+    handler: queue
     audit: change
     guarded: true
     changes: true
     doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_drop:
     path: /v1/queues/dead/drop
+    handler: queue
     audit: deletion
     guarded: true
     changes: true
     doc: "Removes dead letters."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: ids, type: string, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_purge:
     path: /v1/queues/purge
+    handler: queue
     audit: deletion
     guarded: true
     changes: true
     doc: "Removes every message of a queue, reserved ones too, and the records of its finished jobs."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
-      - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
-      - {name: free_slots, type: string, example: "false", doc: "If true, also frees the groups, unique keys and concurrency slots of reserved and cancelled jobs at once, even if their handlers may still run."}
+      - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
+      - {name: free_slots, type: bool, example: "false", doc: "If true, also frees the groups, unique keys and concurrency slots of reserved and cancelled jobs at once, even if their handlers may still run."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -1217,21 +1228,7 @@ types:
   queue_policy:
     doc: The settings of a queue. An absent one has its default.
     fields:
-      - {name: paused, type: bool, optional: true, doc: "True if nothing is delivered."}
-      - {name: concurrency, type: u32, optional: true, doc: "The most reservations at once."}
-      - {name: rate, type: u32, optional: true, doc: "The most deliveries in each period."}
-      - {name: rate_period_ms, type: u64, optional: true, doc: "The period of the rate. The default is one second."}
-      - {name: burst, type: u32, optional: true, doc: "The most deliveries at once after an idle time."}
-      - {name: group_concurrency, type: u32, optional: true, doc: "The most reservations of one group at once."}
-      - {name: max_attempts, type: u32, optional: true, doc: "The attempts of a message without a limit of its own."}
-      - {name: first_backoff_ms, type: u64, optional: true, doc: "The backoff after the first failed attempt."}
-      - {name: longest_backoff_ms, type: u64, optional: true, doc: "The backoff at which the doubling ends."}
-      - {name: keep_finished_ms, type: u64, optional: true, doc: "How long the record of a finished job stays."}
-      - {name: keep_dead_ms, type: u64, optional: true, doc: "How long a dead letter stays."}
-      - {name: group_rate, type: u32, optional: true, doc: "The most deliveries of one group in each period."}
-      - {name: group_rate_period_ms, type: u64, optional: true, doc: "The period of the group rate. The default is one second."}
-      - {name: hold_on_dead, type: bool, optional: true, doc: "True if a dead letter holds its group."}
-      - {name: endings, type: string, optional: true, doc: "The stream that gets a record of each job that ends."}
+      - {include: policy_settings}
   held_groups:
     doc: A listing.
     fields:

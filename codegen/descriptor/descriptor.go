@@ -22,6 +22,8 @@ type Protocol struct {
 	Envelopes []*Record  // the forms of a refusal, the coded one first
 	Defaults  []*Default // of clients
 
+	StoredSets []*StoredSet
+
 	parts map[string]*Record // structs and unions by domain and name
 }
 
@@ -39,6 +41,8 @@ type Domain struct {
 	Operations []*Operation
 	Types      []*Type   // public types of its generated methods, each after those that it contains
 	Records    []*Record // every group of fields; structs and unions come first, then operations and messages
+
+	StoredFields []*Record // the generated parts of the broker's rows, which are not among Records
 }
 
 // Full returns the name of a part of the domain as it is among those of all domains: lease_acquire. The domain with the number 0, which

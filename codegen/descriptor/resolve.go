@@ -52,6 +52,9 @@ func New(spec *model.Spec) (*Protocol, error) {
 	if err := p.resolveMethods(); err != nil {
 		return nil, err
 	}
+	if err := p.resolveStoredFields(); err != nil {
+		return nil, err
+	}
 	if err := p.checkCommitSend(); err != nil {
 		return nil, err
 	}

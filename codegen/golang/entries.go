@@ -129,8 +129,8 @@ func (g *lines) copyValue(from, to *descriptor.Field, x string) string {
 	case descriptor.Structure:
 		return g.copyRecord(from.Record, to.Record, x)
 	case descriptor.List:
-		return fmt.Sprintf("Convert(%s, func(one %s) %s {\nreturn %s\n})",
-			x, g.wireType(from.Elem), g.wireType(to.Elem), g.copyValue(from.Elem, to.Elem, "one"))
+		return fmt.Sprintf("%s(%s, func(one %s) %s {\nreturn %s\n})",
+			g.use(sdkNamesPath, "Convert"), x, g.wireType(from.Elem), g.wireType(to.Elem), g.copyValue(from.Elem, to.Elem, "one"))
 	}
 	return x
 }

@@ -30,6 +30,7 @@ var printers = []struct {
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},
 	{"plain", plainFiles}, {"registry", registryFiles}, {"endpoints", endpointFiles}, {"kit", kitFiles},
+	{"field sets", fieldSetFiles}, {"admin dispatch", adminDispatchFiles},
 }
 
 // Print makes every Go file of a protocol but the copies. It is safe for concurrent use.
@@ -62,6 +63,7 @@ const (
 	metricsPath  = generatedPath + "metrics"
 	settingsPath = generatedPath + "settings"
 	adminAPIPath = generatedPath + "adminapi"
+	fieldSetPath = generatedPath + "fieldset"
 	peerPath     = modulePath + "/broker/peer"
 
 	referencePath = modulePath + "/internal/dev/reference"

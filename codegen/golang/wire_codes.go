@@ -179,6 +179,7 @@ func (g printer) capabilities() {
 	g.f.Func().Params(jen.Id("c").Id("Capabilities")).Id("Has").Params(jen.Id("other").Id("Capabilities")).Bool().Block(
 		jen.Return(jen.Id("c").Op("&").Id("other").Op("==").Id("other")))
 	g.f.Line()
+	g.beyondFormat()
 	g.f.Add(doc("Names returns the names of the bits that are set, lowest first; unknown ones are \"bit 31\"."))
 	g.f.Func().Params(jen.Id("c").Id("Capabilities")).Id("Names").Params().Index().String().Block(
 		jen.Var().Id("names").Index().String(),

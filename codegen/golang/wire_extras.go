@@ -18,6 +18,7 @@ func (g printer) extras(r *descriptor.Record) {
 	g.encodedRoute(r)
 	g.pushHead(r)
 	g.helloCapabilities(r)
+	g.storedMethods(r)
 }
 
 // effective writes the number that counts for each field that is clamped instead of refused.

@@ -1,6 +1,7 @@
 package golang
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/dave/jennifer/jen"
@@ -14,7 +15,7 @@ func wireFields(p *descriptor.Protocol) ([]output.File, error) {
 	var files []printer
 	for _, d := range p.Domains {
 		g := newPrinter(p, wirePath, d.Name+"_fields.go")
-		for _, r := range d.Records {
+		for _, r := range slices.Concat(d.Records, d.StoredFields) {
 			g.fieldVars(r)
 		}
 		files = append(files, g)

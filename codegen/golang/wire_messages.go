@@ -19,7 +19,7 @@ func wireMessages(p *descriptor.Protocol) ([]output.File, error) {
 		g := newPrinter(p, wirePath, domainFile(d))
 		g.enums(d)
 		g.reasonTables(d)
-		for _, r := range d.Records {
+		for _, r := range slices.Concat(d.Records, d.StoredFields) {
 			g.record(r)
 		}
 		for _, r := range d.Records {

@@ -227,6 +227,7 @@ func capability(v node) *model.Capability {
 		Announced: v.get("announced").boolean(),
 		Needs:     v.get("needs").str(),
 		WaitsFor:  v.get("waits_for").str(),
+		Format:    int(v.get("format").integer()),
 	}
 }
 

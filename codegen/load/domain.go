@@ -24,6 +24,8 @@ func domain(file node) *model.Domain {
 		Messages: rows(file.get("messages"), message),
 		Reasons:  rows(file.get("reasons"), reasonTable),
 		HTTP:     httpSection(file.get("http")),
+
+		StoredFields: rows(file.get("stored_fields"), structure),
 	}
 	if s := file.get("stored"); s.exists() {
 		d.Stored = &model.Stored{Pos: s.pos(), Struct: s.get("struct").str(), Bound: s.get("bound").str()}
@@ -230,10 +232,13 @@ func reasonTable(k, v node) *model.ReasonTable {
 	}
 }
 
-// field reads one item of a list of fields. An include becomes a field with only Set, which expandSets replaces.
+// field reads one item of a list of fields. An include becomes a field without a name, which expandSets replaces.
 func field(v node) *model.Field {
 	if set := v.get("include"); set.exists() {
-		return &model.Field{Named: model.Named{Pos: set.pos()}, Set: set.str()}
+		return &model.Field{
+			Named: model.Named{Pos: set.pos()}, Set: set.str(), FromFormat: int(v.get("from_format").integer()),
+			Nullable: v.get("nullable").boolean(), Presence: presence(v.get("presence")),
+		}
 	}
 	f := &model.Field{
 		Named:        named(v.get("name").str(), v, v),

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -17,20 +18,28 @@ func (l *loader) expandSets(spec *model.Spec) {
 	}
 	for _, d := range spec.Domains {
 		for _, s := range d.Structs {
-			s.Fields = e.expand(s.Fields, model.Flagged)
+			s.Fields = e.expand(d.Name+"."+s.Name, s.Fields, model.Flagged)
 		}
 		for _, u := range d.Unions {
 			for _, v := range u.Variants {
-				v.Fields = e.expand(v.Fields, model.Flagged)
+				v.Fields = e.expand(d.Name+"."+u.Name+"."+v.Name, v.Fields, model.Flagged)
 			}
 		}
-		for _, fields := range d.Layouts() {
-			*fields = e.expand(*fields, model.TailFlagged)
+		for _, op := range d.Operations {
+			op.Request = e.expand(d.Name+"."+op.Name, op.Request, model.TailFlagged)
+			op.Reply = e.expand(d.Name+"."+op.Name+".reply", op.Reply, model.TailFlagged)
+		}
+		for _, m := range d.Messages {
+			m.Fields = e.expand(d.Name+"."+m.Name, m.Fields, model.TailFlagged)
+		}
+		for _, s := range d.StoredFields {
+			s.Fields = e.expand(d.Name+"."+s.Name, s.Fields, model.TailFlagged)
 		}
 	}
 	for _, envelope := range spec.Wire.Envelopes {
-		envelope.Fields = e.expand(envelope.Fields, model.TailFlagged)
+		envelope.Fields = e.expand("envelope."+envelope.Name, envelope.Fields, model.TailFlagged)
 	}
+	e.expandAdmin()
 	for name, set := range e.sets {
 		if !e.used[name] {
 			l.list.Add(set.Pos, FieldSet, fmt.Sprintf("nothing includes the field set %s", name), "include it or remove it")
@@ -67,29 +76,40 @@ func (e expansion) declare(set *model.FieldSet) {
 	set.Fields = slices.DeleteFunc(set.Fields, isInclude)
 }
 
-// expand returns the fields without includes. Those of a set that need a capability get the given presence.
-func (e expansion) expand(fields []*model.Field, later model.PresenceKind) []*model.Field {
+// fieldsOf returns the fields of an included set, and reports an unknown one.
+func (e expansion) fieldsOf(name string, pos model.Pos) []*model.Field {
+	set := e.sets[name]
+	if set == nil {
+		e.list.Add(pos, FieldSet, fmt.Sprintf("there is no field set %s", name), "correct the name or add the set")
+		return nil
+	}
+	e.used[name] = true
+	return set.Fields
+}
+
+// expand returns the fields of the record at a path without includes. Those of a set that need a capability get the
+// given presence, unless the include has its own.
+func (e expansion) expand(path string, fields []*model.Field, later model.PresenceKind) []*model.Field {
 	var out, additions []*model.Field
 	for _, f := range fields {
 		if !isInclude(f) {
 			out = append(out, f)
 			continue
 		}
-		set := e.sets[f.Set]
-		if set == nil {
-			e.list.Add(f.Pos, FieldSet, fmt.Sprintf("there is no field set %s", f.Set), "correct the name or add the set")
-			continue
+		if set := e.sets[f.Set]; set != nil {
+			set.IncludedBy = append(set.IncludedBy, path)
 		}
-		e.used[set.Name] = true
-		for _, shared := range set.Fields {
+		for _, shared := range e.fieldsOf(f.Set, f.Pos) {
 			own := copyField(shared)
-			own.Set = set.Name
-			if own.Needs == "" {
+			own.Set, own.Nullable = f.Set, own.Nullable || f.Nullable
+			switch k := e.spec.Capability(own.Needs); {
+			case f.FromFormat > 0 && (k == nil || k.Format < f.FromFormat):
+			case own.Needs == "":
 				out = append(out, own)
-				continue
+			default:
+				own.Presence.Kind = cmp.Or(f.Presence.Kind, later)
+				additions = append(additions, own)
 			}
-			own.Presence.Kind = later
-			additions = append(additions, own)
 		}
 	}
 	for _, f := range additions {

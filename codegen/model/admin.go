@@ -24,6 +24,9 @@ type AdminPath struct {
 	Scoped     bool   // without a parameter family, it shows a token for one family only that family
 	Audit      string // none, read, or the effect of a change; "" if the specification does not say
 	Tenant     string // the parameter that names the family, "" for family
+	BodyBound  string // the limit of that body, for a path with a handler
+	Handler    string // the domain whose generated interface serves it; empty if it is parsed by hand
+	LargeItems bool   // a listed item may have a body that is too large for memory
 	Parameters []*AdminParameter
 	Answers    []*AdminAnswer
 }
@@ -48,11 +51,19 @@ func (p *AdminPath) DefaultRole() string {
 // AdminParameter is one parameter of the query.
 type AdminParameter struct {
 	Named
-	Type     string // string, u32
+	Included
+	Type     string // string, bool, u32, u64, route, selector or ids
 	Required bool
 	OrBody   bool // the request's body may have it instead
 	Example  string
+	Min, Max *Number  // of a number
+	Bound    string   // the limit of a string's bytes
+	Values   []string // the only values of a string
 }
+
+// Included names the origin of a parameter or member that comes from a field set. Field is empty in an include
+// that is not expanded yet.
+type Included struct{ Set, Field string }
 
 // AdminMedia are the types of answers that are no JSON, with their media types. An empty answer has none.
 var AdminMedia = map[string]string{
@@ -79,6 +90,7 @@ type AdminType struct {
 // AdminField is one member of an object. Elem is the type of the members of a list, empty when it is none.
 type AdminField struct {
 	Named
+	Included
 	Type     string
 	Elem     string
 	Optional bool

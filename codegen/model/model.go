@@ -171,6 +171,7 @@ type Capability struct {
 	Announced bool
 	Needs     string
 	WaitsFor  string
+	Format    int // the data format that the broker needs to store what it brings; 0 if any will do
 }
 
 // CloseReason is one way in which the broker closes a session.
@@ -254,6 +255,8 @@ type Domain struct {
 	Messages   []*Message
 	Reasons    []*ReasonTable
 	HTTP       HTTP
+
+	StoredFields []*Struct // the generated parts of the broker's rows; no message and no SDK has them
 }
 
 // Stored names the struct that a domain stores for each route, and the limit on a family's routes.
@@ -270,7 +273,8 @@ type Client struct {
 // FieldSet is fields that several records include.
 type FieldSet struct {
 	Named
-	Fields []*Field
+	Fields     []*Field
+	IncludedBy []string // the paths of those records, such as queue.info.reply
 }
 
 // Mistakes defines what answers a mistake that is found before the domain is asked: a code name, close:<reason> or drop.
@@ -474,6 +478,7 @@ type Field struct {
 	FractionOf   string // the duration in seconds to which this field adds milliseconds, "" for none
 	Nullable     bool   // absent differs from false, zero and empty
 	Set          string // the field set that it comes from
+	FromFormat   int    // of an include: it takes only the fields that need this data format or a later one
 	Extends      string // of a carrier: the list whose items' later fields it holds
 	Presence     Presence
 }

@@ -91,11 +91,16 @@ func (g pages) operation(p *model.AdminPath) object {
 	return op
 }
 
+// adminParameter describes every type but u32 as a string, because clients that are generated from a released document
+// pass strings.
 func adminParameter(q *model.AdminParameter) object {
 	schema := object{"type": "string"}
 	example := any(q.Example)
 	if q.Type == "u32" {
 		schema = object{"type": "integer", "minimum": 1, "maximum": uint32(1<<32 - 1)}
+		if q.Min != nil && q.Min.Value != nil {
+			schema["minimum"] = q.Min.Value.Uint64()
+		}
 		example = json.Number(q.Example)
 	}
 	return object{"name": q.Name, "in": "query", "required": q.Required && !q.OrBody, "description": markdown(q.Doc), "schema": schema, "example": example}

@@ -105,7 +105,7 @@ func (c *checker) allFields() []*place {
 		add(place{kind: inEnvelope, owner: e.Named}, e.Fields)
 	}
 	for _, d := range c.spec.Domains {
-		for _, s := range d.Structs {
+		for _, s := range slices.Concat(d.Structs, d.StoredFields) {
 			add(place{domain: d, kind: inStruct, owner: s.Named}, s.Fields)
 		}
 		for _, u := range d.Unions {

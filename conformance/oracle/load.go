@@ -37,6 +37,8 @@ type loader struct {
 	spec *Spec
 	sets map[string]node // the fields of each set; their types are those of the domain that includes it
 	err  error
+
+	formats map[string]uint64 // the data format that each capability needs
 }
 
 // node is a place in a YAML file; the node may be nil.
@@ -264,7 +266,9 @@ func (l *loader) wire(root node) {
 
 func (l *loader) capabilities(root node) {
 	w := &l.spec.wire
+	l.formats = map[string]uint64{}
 	for _, c := range root.get("capabilities").items() {
+		l.formats[c.get("name").str()] = c.get("format").num()
 		mask := uint64(1) << c.get("bit").num()
 		w.bits[c.get("name").str()], w.bitNames[mask] = mask, c.get("name").str()
 		if c.get("announced").yes() {
@@ -417,8 +421,13 @@ func (l *loader) expand(name string, fields node, d *domain) *layout {
 		}
 		for _, member := range set.items() {
 			f := l.field(member, d, out)
-			f.set = include.str()
-			out.fields = append(out.fields, f)
+			f.set, f.nullable = include.str(), f.nullable || n.get("nullable").yes()
+			if n.get("presence").has() {
+				f.presence = tailFlagged
+			}
+			if from := n.get("from_format"); !from.has() || l.formats[f.needs] >= from.num() {
+				out.fields = append(out.fields, f)
+			}
 		}
 	}
 	return out
@@ -438,7 +447,14 @@ func (f *field) isAddition() bool { return f.needs != "" && f.set != "" }
 func (l *loader) item(name string, fields node, d *domain) *layout {
 	out := l.expand(name, fields, d)
 	additions := out.remove((*field).isAddition)
-	out.later = append(out.remove(func(f *field) bool { return f.needs != "" && f.presence == flagged }), additions...)
+	out.later = out.remove(func(f *field) bool { return f.needs != "" && f.presence == flagged })
+	for _, f := range additions {
+		if f.presence == tailFlagged {
+			l.addition(out, f)
+		} else {
+			out.later = append(out.later, f)
+		}
+	}
 	return out
 }
 

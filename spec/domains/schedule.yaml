@@ -47,6 +47,12 @@ structs:
       - {name: expires_after, type: u64, unit: ms, min: 1, max: queue_keep_ms_max, needs: job_control, presence: flag, doc: How long after it was sent a job becomes a dead letter instead of being delivered.}
       - {include: job_options}
 
+# The options of formats 1 to 13 have fixed positions in their row. Every later field is a line here.
+stored_fields:
+  stored_options:
+    doc: The fields of a definition's row of options from data format 14 on.
+    fields: [{include: job_options, from_format: 14}]
+
 operations:
   create:
     message: 700

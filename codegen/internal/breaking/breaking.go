@@ -129,6 +129,7 @@ func compareVersions(old, cur *version) []Finding {
 	c.limitBehaviour()
 	c.reasons()
 	c.stored()
+	c.storedFields()
 	return c.sorted()
 }
 

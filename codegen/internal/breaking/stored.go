@@ -1,6 +1,7 @@
 package breaking
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,6 +28,22 @@ func (c *comparison) stored() {
 		case cur.Number != old.Number:
 			x.report(cur.Where("number"), "read", "ignored", "the values of "+cur.Name+" are stored under its released number")
 		default:
+			x.fields(is.Pos, was.Fields, is.Fields, true)
+		}
+	}
+}
+
+// storedFields compares the generated parts of the broker's own rows in the same way.
+func (c *comparison) storedFields() {
+	id := func(d *model.Domain) (string, int) { return d.Name, d.Number }
+	for _, old := range c.old.Domains {
+		cur := cmp.Or(successor(old, c.old.Domains, c.cur.Domains, id), &model.Domain{})
+		x := storedComparison{c, &frame{version: c.old, domain: old}, &frame{version: c.cur, domain: cur}}
+		for _, was := range old.StoredFields {
+			is := &model.Struct{Named: model.Named{Pos: c.cur.Pos}} // a removed struct has lost all its fields
+			if i := slices.IndexFunc(cur.StoredFields, func(s *model.Struct) bool { return s.Name == was.Name }); i >= 0 {
+				is = cur.StoredFields[i]
+			}
 			x.fields(is.Pos, was.Fields, is.Fields, true)
 		}
 	}
@@ -125,7 +142,7 @@ func (x storedComparison) types(old, cur string) {
 	case is.Enum(cur) != nil:
 		x.enums(was.Enum(old), is.Enum(cur))
 	case was.Enum(old) != nil && was.Enum(old).Closed:
-		x.report(is.Stored.Pos, old, cur, "the stored enumeration "+old+" becomes a number")
+		x.report(cmp.Or(is.Stored, &model.Stored{Pos: is.Pos}).Pos, old, cur, "the stored enumeration "+old+" becomes a number")
 	}
 }
 

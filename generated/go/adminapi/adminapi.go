@@ -476,35 +476,39 @@ type HeldSlot struct {
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.
 type QueuePolicy struct {
-	// True if nothing is delivered.
+	// Whether nothing is delivered. Sending, running jobs and expiry go on.
 	Paused bool `json:"paused,omitempty"`
-	// The most reservations at once.
+	// The most jobs that run at once across all consumers, or 0 for no limit.
 	Concurrency uint32 `json:"concurrency,omitempty"`
-	// The most deliveries in each period.
+	// The most deliveries in each rate_period across all consumers, or 0 for no limit.
 	Rate uint32 `json:"rate,omitempty"`
-	// The period of the rate. The default is one second.
+	// The period of the rate, or 0 for one second.
 	RatePeriodMs uint64 `json:"rate_period_ms,omitempty"`
-	// The most deliveries at once after an idle time.
+	// The most deliveries at once after an idle time, on top of the rate. With 0, no period has more deliveries than the
+	// rate.
 	Burst uint32 `json:"burst,omitempty"`
-	// The most reservations of one group at once.
+	// The most jobs of one group that run at once, or 0 for one. Only one keeps their order.
 	GroupConcurrency uint32 `json:"group_concurrency,omitempty"`
-	// The attempts of a message without a limit of its own.
+	// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+	// queue_attempts_max.
 	MaxAttempts uint32 `json:"max_attempts,omitempty"`
-	// The backoff after the first failed attempt.
+	// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms.
 	FirstBackoffMs uint64 `json:"first_backoff_ms,omitempty"`
-	// The backoff at which the doubling ends.
+	// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
+	// longer.
 	LongestBackoffMs uint64 `json:"longest_backoff_ms,omitempty"`
-	// How long the record of a finished job stays.
+	// How long the record of a completed or cancelled job stays, or 0 for no record.
 	KeepFinishedMs uint64 `json:"keep_finished_ms,omitempty"`
-	// How long a dead letter stays.
+	// How long a dead letter stays, or 0 for ever.
 	KeepDeadMs uint64 `json:"keep_dead_ms,omitempty"`
-	// The most deliveries of one group in each period.
+	// The most deliveries of each group in each group_rate_period, or 0 for no limit.
 	GroupRate uint32 `json:"group_rate,omitempty"`
-	// The period of the group rate. The default is one second.
+	// The period of group_rate, or 0 for one second.
 	GroupRatePeriodMs uint64 `json:"group_rate_period_ms,omitempty"`
-	// True if a dead letter holds its group.
+	// Whether a dead letter holds up its group until it is retried or dropped.
 	HoldOnDead bool `json:"hold_on_dead,omitempty"`
-	// The stream that gets a record of each job that ends.
+	// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
+	// none. It needs write access to that stream.
 	Endings string `json:"endings,omitempty"`
 }
 

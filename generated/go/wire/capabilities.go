@@ -85,6 +85,24 @@ func (c Capabilities) Has(other Capabilities) bool {
 	return c&other == other
 }
 
+// Beyond returns those of the capabilities that a broker cannot store in a data format.
+func (c Capabilities) Beyond(format uint64) Capabilities {
+	var later Capabilities
+	if format < 7 {
+		later |= CapJobControl
+	}
+	if format < 10 {
+		later |= CapJobEndings
+	}
+	if format < 12 {
+		later |= CapJobSteering
+	}
+	if format < 13 {
+		later |= CapFlows
+	}
+	return c & later
+}
+
 // Names returns the names of the bits that are set, lowest first; unknown ones are "bit 31".
 func (c Capabilities) Names() []string {
 	var names []string

@@ -10084,6 +10084,177 @@ func (v *QueueRecallView) read(r *codec.Reader) {
 	}
 }
 
+// QueueStoredJob is a part of other values. The fields of a job's row from data format 14 on.
+type QueueStoredJob struct{}
+
+// Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStoredJobMinSize = 0
+	QueueStoredJobMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStoredJob) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStoredJob)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStoredJob) DecodeValue(value []byte) error {
+	var v QueueStoredJobView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueStoredJob) write(w *codec.Writer) {}
+
+// QueueStoredJobView is a QueueStoredJob whose text, bytes and lists alias the value that it was read from.
+type QueueStoredJobView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStoredJobView) DecodeValue(value []byte) error {
+	*v = QueueStoredJobView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStoredJob)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStoredJobView) Owned() QueueStoredJob {
+	return QueueStoredJob{}
+}
+
+func (*QueueStoredJobView) read(_ *codec.Reader) {}
+
+// Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
+func (m *QueueStoredJob) Needs() (needs Capabilities) {
+	return needs
+}
+
+// StringBytes returns the length of all its strings.
+func (m *QueueStoredJob) StringBytes() int {
+	return 0
+}
+
+// QueueStoredRecord is a part of other values. The fields of a finished job's record from data format 14 on.
+type QueueStoredRecord struct{}
+
+// Sizes of a QueueStoredRecord on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStoredRecordMinSize = 0
+	QueueStoredRecordMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStoredRecord) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStoredRecord)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStoredRecord) DecodeValue(value []byte) error {
+	var v QueueStoredRecordView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueStoredRecord) write(w *codec.Writer) {}
+
+// QueueStoredRecordView is a QueueStoredRecord whose text, bytes and lists alias the value that it was read from.
+type QueueStoredRecordView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStoredRecordView) DecodeValue(value []byte) error {
+	*v = QueueStoredRecordView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStoredRecord)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStoredRecordView) Owned() QueueStoredRecord {
+	return QueueStoredRecord{}
+}
+
+func (*QueueStoredRecordView) read(_ *codec.Reader) {}
+
+// Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
+func (m *QueueStoredRecord) Needs() (needs Capabilities) {
+	return needs
+}
+
+// StringBytes returns the length of all its strings.
+func (m *QueueStoredRecord) StringBytes() int {
+	return 0
+}
+
+// QueueStoredPolicy is a part of other values. The fields of a policy's row from data format 14 on.
+type QueueStoredPolicy struct{}
+
+// Sizes of a QueueStoredPolicy on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStoredPolicyMinSize = 0
+	QueueStoredPolicyMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStoredPolicy) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStoredPolicy)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStoredPolicy) DecodeValue(value []byte) error {
+	var v QueueStoredPolicyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueStoredPolicy) write(w *codec.Writer) {}
+
+// QueueStoredPolicyView is a QueueStoredPolicy whose text, bytes and lists alias the value that it was read from.
+type QueueStoredPolicyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStoredPolicyView) DecodeValue(value []byte) error {
+	*v = QueueStoredPolicyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStoredPolicy)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStoredPolicyView) Owned() QueueStoredPolicy {
+	return QueueStoredPolicy{}
+}
+
+func (*QueueStoredPolicyView) read(_ *codec.Reader) {}
+
+// Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
+func (m *QueueStoredPolicy) Needs() (needs Capabilities) {
+	return needs
+}
+
+// StringBytes returns the length of all its strings.
+func (m *QueueStoredPolicy) StringBytes() int {
+	return 0
+}
+
 // QueueReservedMessageList is a list inside a received value. It was checked when it was read.
 type QueueReservedMessageList struct {
 	list codec.List

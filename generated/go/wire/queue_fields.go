@@ -1055,3 +1055,18 @@ var (
 	fieldQueueRecall_MessageIds = codec.Field{Name: "queue.recall.message_ids", Bound: "queue_batch_max", Clause: rulesQueueRecall}
 	fieldQueueRecall_Paused     = codec.Field{Name: "queue.recall.paused", Clause: rulesQueueRecall}
 )
+
+// Fields of QueueStoredJob as errors name them.
+var (
+	valueQueueStoredJob = codec.Field{Name: "queue.stored_job"}
+)
+
+// Fields of QueueStoredRecord as errors name them.
+var (
+	valueQueueStoredRecord = codec.Field{Name: "queue.stored_record"}
+)
+
+// Fields of QueueStoredPolicy as errors name them.
+var (
+	valueQueueStoredPolicy = codec.Field{Name: "queue.stored_policy"}
+)

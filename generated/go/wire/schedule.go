@@ -2247,6 +2247,64 @@ func (v *ScheduleDueView) read(r *codec.Reader) {
 	v.Payload = r.Bytes(&fieldScheduleDue_Payload, bounds.RecordValueMax)
 }
 
+// ScheduleStoredOptions is a part of other values. The fields of a definition's row of options from data format 14 on.
+type ScheduleStoredOptions struct{}
+
+// Sizes of a ScheduleStoredOptions on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleStoredOptionsMinSize = 0
+	ScheduleStoredOptionsMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleStoredOptions) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleStoredOptions)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleStoredOptions) DecodeValue(value []byte) error {
+	var v ScheduleStoredOptionsView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*ScheduleStoredOptions) write(w *codec.Writer) {}
+
+// ScheduleStoredOptionsView is a ScheduleStoredOptions whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleStoredOptionsView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleStoredOptionsView) DecodeValue(value []byte) error {
+	*v = ScheduleStoredOptionsView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleStoredOptions)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleStoredOptionsView) Owned() ScheduleStoredOptions {
+	return ScheduleStoredOptions{}
+}
+
+func (*ScheduleStoredOptionsView) read(_ *codec.Reader) {}
+
+// Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
+func (m *ScheduleStoredOptions) Needs() (needs Capabilities) {
+	return needs
+}
+
+// StringBytes returns the length of all its strings.
+func (m *ScheduleStoredOptions) StringBytes() int {
+	return 0
+}
+
 // ScheduleEntryList is a list inside a received value. It was checked when it was read.
 type ScheduleEntryList struct {
 	list codec.List

@@ -244,3 +244,8 @@ var (
 	fieldScheduleDue_DueAt          = codec.Field{Name: "schedule.due.due_at", Clause: rulesScheduleDue}
 	fieldScheduleDue_Payload        = codec.Field{Name: "schedule.due.payload", Bound: "record_value_max", Clause: rulesScheduleDue}
 )
+
+// Fields of ScheduleStoredOptions as errors name them.
+var (
+	valueScheduleStoredOptions = codec.Field{Name: "schedule.stored_options"}
+)

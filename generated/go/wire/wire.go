@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x1e9f2fa095ab2185
+	SpecFingerprint uint64 = 0x0a28d601a472b366
 	HelloVersion           = 1
 )
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x1e9f2fa095ab2185n;
+export const specFingerprint = 0x0a28d601a472b366n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

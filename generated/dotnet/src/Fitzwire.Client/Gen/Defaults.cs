@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x1e9f2fa095ab2185;
+    public const ulong SpecFingerprint = 0x0a28d601a472b366;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
