@@ -5,6 +5,7 @@ import (
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -136,15 +137,9 @@ func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
 	if p.Replace {
 		queue.AuditReplace(c.session, c.call, r)
 	}
-	entry := wire.QueueEntry{
-		Body: p.Body, Delay: p.Delay, MaxAttempts: p.MaxAttempts, ExpiresAfter: p.ExpiresAfter,
-		Priority: p.Priority, Group: string(p.Group), Unique: string(p.Unique), Replace: p.Replace,
-		KeepFinished: p.KeepFinished, HasKeepFinished: p.HasKeepFinished, RunAt: p.RunAt, HasRunAt: p.HasRunAt,
-		DelayFraction: p.DelayFraction, ExpiresAfterFraction: p.ExpiresAfterFraction, DefaultKeepFinished: p.DefaultKeepFinished,
-	}
+	entry := fieldset.EntryOfCommitPartSend(p)
 	size := len(p.Route) + len(p.Body) + len(p.Group) + len(p.Unique)
-	for h := range p.Headers.All() {
-		entry.Headers = append(entry.Headers, wire.QueueHeader(h.Owned()))
+	for _, h := range entry.Headers {
 		size += len(h.Key) + len(h.Value)
 	}
 	c.count(size, true)

@@ -57,7 +57,7 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 	if x.to == backlog.Dead {
 		j.ReleaseUniqueKey()
 	}
-	if x.to == backlog.Dead && f.domain.CanControl() {
+	if x.to == backlog.Dead && f.domain.Stores(wire.CapJobControl) {
 		d, extras := *x.Details, *x.Details.Extras()
 		extras.DeadMs = clock.Latest(f.Clock, f.Clock.Wall()).UnixMilli()
 		if x.DeadOf == outcome.DeadOfExpiry {

@@ -13,30 +13,10 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// TextOldFormat is the message of a request that is rejected because CanControl is false.
-const TextOldFormat = "job control is unavailable until every node of the cluster is upgraded"
-
-// CanControl reports whether the data has a format with the rows of job control.
-func (d *Domain) CanControl() bool {
-	return d.Format == nil || d.Format() >= store.FirstFormatWithJobControl
-}
-
-// HasJobEndings reports whether the data has the format that the capability job_endings needs.
-func (d *Domain) HasJobEndings() bool {
-	return d.Format == nil || d.Format() >= store.FirstFormatWithJobEndings
-}
-
-// TextCannotSteer is the message of a request that is rejected because CanSteer is false.
-const TextCannotSteer = "job steering is unavailable until every node of the cluster is upgraded"
-
-// CanSteer reports whether the data has the format that the capability job_steering needs.
-func (d *Domain) CanSteer() bool {
-	return d.Format == nil || d.Format() >= store.FirstFormatWithJobSteering
-}
 
 // Configure changes the policy of a queue, and replies once that is durable. A full store takes it
 // too, because pausing and keep_dead are ways out of that state.
@@ -113,15 +93,13 @@ func (d *Domain) applySetting(ctx context.Context, number uint32, apply setting)
 func configure(f *family, r pattern.Route, req *wire.QueueConfigureRequest) (batch store.Batch, _ *domain.Rejection) {
 	q := f.jobs.Queue(r.Path())
 	p := changedPolicy(*q.Policy(), req, clock.Latest(f.Clock, f.Clock.Wall()))
-	switch err := p.Validate(); {
+	switch err, unavailable := p.Validate(), f.domain.Require(p.Needs()); {
 	case err != nil:
 		return nil, reject(wire.CodeQueueBadRequest, err.Error())
 	case p == *q.Policy():
 		return nil, nil
-	case !f.domain.CanControl():
-		return nil, reject(wire.CodeQueueFull, TextOldFormat)
-	case p.Steers() && !f.domain.CanSteer():
-		return nil, reject(wire.CodeQueueFull, TextCannotSteer)
+	case unavailable != nil:
+		return nil, unavailable
 	case q == nil:
 		if rejection := checkSend(f, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
 			return nil, rejection
@@ -146,32 +124,13 @@ func changedPolicy(p rows.Policy, req *wire.QueueConfigureRequest, wall time.Tim
 	if req.HasGroupRate && req.GroupRate == 0 {
 		p.GroupRatePeriod = 0
 	}
-	setIf(&p.Paused, req.Paused, req.HasPaused)
-	setIf(&p.Concurrency, req.Concurrency, req.HasConcurrency)
-	setIf(&p.Rate, req.Rate, req.HasRate)
-	setIf(&p.RatePeriod, req.RatePeriod, req.HasRatePeriod)
-	setIf(&p.Burst, req.Burst, req.HasBurst)
-	setIf(&p.GroupConcurrency, req.GroupConcurrency, req.HasGroupConcurrency)
-	setIf(&p.MaxAttempts, req.MaxAttempts, req.HasMaxAttempts)
-	setIf(&p.FirstBackoff, req.FirstBackoff, req.HasFirstBackoff)
-	setIf(&p.LongestBackoff, req.LongestBackoff, req.HasLongestBackoff)
-	setIf(&p.KeepFinished, req.KeepFinished, req.HasKeepFinished)
-	setIf(&p.KeepDead, req.KeepDead, req.HasKeepDead)
-	setIf(&p.GroupRate, req.GroupRate, req.HasGroupRate)
-	setIf(&p.GroupRatePeriod, req.GroupRatePeriod, req.HasGroupRatePeriod)
-	setIf(&p.HoldOnDead, req.HoldOnDead, req.HasHoldOnDead)
-	setIf(&p.Endings, req.Endings, req.HasEndings)
+	p.FromQueueConfigureRequest(req)
+	p.ToQueueStoredPolicy(&p.Stored)
 	p.KeepDeadSinceMs = cmp.Or(p.KeepDeadSinceMs, uint64(wall.UnixMilli()))
 	if p.KeepDead == 0 {
 		p.KeepDeadSinceMs = 0
 	}
 	return p
-}
-
-func setIf[T any](setting *T, value T, given bool) {
-	if given {
-		*setting = value
-	}
 }
 
 func submitPolicy(f *family, batch store.Batch, done func()) {
@@ -207,30 +166,20 @@ func info(f *family, path string, s peer.Session) *wire.QueueInfoReply {
 	reply := &wire.QueueInfoReply{
 		Ready: n[backlog.Ready], Delayed: n[backlog.Delayed], Blocked: n.Blocked(),
 		Running: n[backlog.Reserved] + n[backlog.Settling], Dead: n[backlog.Dead],
-		Finished: f.records.Count(path), Groups: q.Groups(), Gate: q.Gate(), Policy: q.Policy().QueuePolicy,
+		Finished: f.records.Count(path), Groups: q.Groups(), Gate: q.Gate(),
 	}
+	q.Policy().ToQueueInfoReply(reply)
 	for g := range q.HeldGroups {
 		reply.HeldGroup, reply.HeldBy, reply.HeldFor = g.Name, g.Head.ID, uint64(g.For.Milliseconds())
 		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
 		break
 	}
-	if s.Wants(wire.CapJobEndings) {
+	if s.Wants(wire.CapJobEndings) { // the diagnosis is not free
 		addStalls(reply, f, q)
 	}
-	if s.Wants(wire.CapJobSteering) {
-		addEndings(reply, f, path)
-		addSteeringPolicy(reply, q.Policy())
-		addStopped(reply, q)
-	}
-	if n[backlog.Suspended] > 0 && s.Wants(wire.CapFlows) {
-		reply.Suspended, reply.HasSuspended = n[backlog.Suspended], true
-	}
+	addEndings(reply, f, path)
+	addStopped(reply, q)
+	reply.Suspended, reply.HasSuspended = n[backlog.Suspended], n[backlog.Suspended] > 0
+	fieldset.RestrictQueueInfoReply(reply, s.Wants)
 	return reply
-}
-
-func addSteeringPolicy(reply *wire.QueueInfoReply, p *rows.Policy) {
-	reply.GroupRate, reply.HasGroupRate = p.GroupRate, p.GroupRate > 0
-	reply.GroupRatePeriod, reply.HasGroupRatePeriod = p.GroupRatePeriod, p.GroupRatePeriod > 0
-	reply.HoldOnDead, reply.HasHoldOnDead = p.HoldOnDead, p.HoldOnDead
-	reply.Endings, reply.HasEndings = p.Endings, p.Endings != ""
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -25,6 +24,7 @@ func noteEnding(f *family, j *backlog.Job, e *ending, stored bool) {
 	f.endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
 		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
 		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
+		Fields: x.StoredRecord(),
 	}, x.Group, x.Unique, e.result)
 }
 
@@ -63,7 +63,7 @@ func completeLate(f *family, c history.LateCompletion) (amends bool) {
 		f.endings.Amend(e, &c)
 		amends = e.Stored
 	}
-	c.OldFormat = f.domain.Format != nil && f.domain.Format() < store.FirstFormatWithJobEndings
+	c.OldFormat = !f.domain.Stores(wire.CapJobEndings)
 	if !amends || c.Rejected && c.OldFormat {
 		return false
 	}

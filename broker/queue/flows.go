@@ -15,12 +15,6 @@ import (
 
 // This file has what the requests of flows share: their checks, and reading values and results.
 
-// TextNoFlows rejects a step while HasFlows is false.
-const TextNoFlows = "flows are unavailable until every node of the cluster is upgraded"
-
-// HasFlows reports whether the data has the format that steps need.
-func (d *Domain) HasFlows() bool { return d.Format == nil || d.Format() >= store.FirstFormatWithFlows }
-
 func routeText(path string) string { return route.Queue.Scheme + "://" + path }
 
 func badRequest(format string, args ...any) *domain.Rejection {
@@ -38,7 +32,7 @@ func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code
 // checkNewStep rejects a step that a job cannot have. The same request adds planned others before it.
 func checkNewStep(f *family, j *backlog.Job, name string, planned int) *domain.Rejection {
 	switch n := f.flows.Node(j.ID); {
-	case !f.domain.HasFlows():
+	case !f.domain.Stores(wire.CapFlows):
 		return reject(wire.CodeQueueFull, TextNoFlows)
 	case int64(len(n.Steps())+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil:
 		return badRequest("step %q %s", name, textTooManySteps(f, j))

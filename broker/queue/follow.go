@@ -12,6 +12,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -74,9 +75,7 @@ func answerRecord(f *family, s peer.Session, call peer.Call, r wire.QueueJobReco
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
 	}
-	if !s.Wants(wire.CapFlows) {
-		r.HasParent, r.HasDepth, r.HasAwaitedStep = false, false, false
-	}
+	fieldset.RestrictQueueJobRecord(&r, s.Wants)
 	s.Reply(call, domain.Encode(&wire.QueueGetReply{Record: r}))
 }
 

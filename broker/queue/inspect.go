@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -120,12 +121,7 @@ func (h holders) describe(f *family, q *backlog.Queue) (item adminapi.Queue, wal
 		Blocked: n.Blocked(), Reserved: n.Inflight(), Sent: stats.Sent, Removed: stats.Removed,
 		Failing: q.Failing(), Groups: q.Groups(), Consumers: uint64(len(workers)), OldestSeconds: oldestAge(q, f.Clock.Wall()).Seconds(),
 	}
-	item.Policy = adminapi.QueuePolicy{
-		Paused: p.Paused, Concurrency: p.Concurrency, Rate: p.Rate, RatePeriodMs: p.RatePeriod, Burst: p.Burst,
-		GroupConcurrency: p.GroupConcurrency, MaxAttempts: p.MaxAttempts, FirstBackoffMs: p.FirstBackoff,
-		LongestBackoffMs: p.LongestBackoff, KeepFinishedMs: p.KeepFinished, KeepDeadMs: p.KeepDead,
-		GroupRate: p.GroupRate, GroupRatePeriodMs: p.GroupRatePeriod, HoldOnDead: p.HoldOnDead, Endings: p.Endings,
-	}
+	item.Policy = admindispatch.QueuePolicyOf(&p.PolicySettings)
 	describeSteering(&item, f, q)
 	addSuspended(&item.Suspended, f.flows.Waits(q.Route.Path()))
 	if state := q.Gate(); state != wire.QueueGateOpen {

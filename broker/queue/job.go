@@ -15,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -46,6 +47,9 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	if !x.HasKeep && e.DefaultKeepFinished > 0 {
 		x.KeepMs, x.HasKeep, x.KeepIsDefault = int64(e.DefaultKeepFinished), true, true
 	}
+	var options fieldset.JobOptions
+	options.FromQueueEntry(&e)
+	options.ToQueueStoredJob(&x.Stored)
 	d.SetExtras(x)
 	switch {
 	case d.LifetimeMs > 0 && d.LifetimeMs <= d.DelayMs:
@@ -89,12 +93,14 @@ func SendAccess(replace bool) wire.AccessLevel {
 	return wire.AccessSend
 }
 
-// Controlled reports whether the job has an option that only a domain with CanControl can store.
-//
-// Deprecated: The domain checks this when the job is sent.
-func (j *Job) Controlled() bool { return j.controlled() }
-
-func (j *Job) controlled() bool { return j.runAtMs > 0 || j.options.Extended() }
+// needs returns the capabilities whose data format the job's row needs.
+func (j *Job) needs() wire.Capabilities {
+	needs := j.options.Extras().Stored.Needs()
+	if j.runAtMs > 0 || j.options.Extended() {
+		needs |= wire.CapJobControl
+	}
+	return needs
+}
 
 // NewJobWithFiles is NewJob for a job with a large body or an attachment, which the caller holds.
 func NewJobWithFiles(r pattern.Route, e wire.QueueEntry, files store.Files) (Job, error) {

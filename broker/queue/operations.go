@@ -107,7 +107,7 @@ func (w *walk) run(f *family, count uint64, done func(count uint64)) {
 
 // changeFor is change for a request whose reply is a count, as that of PURGE.
 func (d *Domain) changeFor(s peer.Session, call peer.Call, r pattern.Route, o operation) {
-	if o.steers() && !d.CanSteer() {
+	if o.steers() && !d.Stores(wire.CapJobSteering) {
 		d.ReplyDispatchError(s, call, wire.CodeQueueFull, TextCannotSteer)
 		return
 	}
@@ -170,7 +170,7 @@ func (d *Domain) change(
 	if err := d.Available(store.Removing); err != nil {
 		return total, err
 	}
-	if o.steers() && !d.CanSteer() {
+	if o.steers() && !d.Stores(wire.CapJobSteering) {
 		return total, errors.New(TextCannotSteer)
 	}
 	w := &walk{operation: o, path: r.Path()}

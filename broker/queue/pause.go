@@ -69,7 +69,7 @@ func pause(f *family, r pattern.Route, group string, length time.Duration) (batc
 	switch {
 	case group == "" && length == 0:
 		return configuring(r, &wire.QueueConfigureRequest{Paused: true, HasPaused: true})(f)
-	case !f.domain.CanSteer():
+	case !f.domain.Stores(wire.CapJobSteering):
 		return nil, reject(wire.CodeQueueFull, TextCannotSteer)
 	case q == nil:
 		if rejection := checkSend(f, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
@@ -141,7 +141,7 @@ func pauseForHandler(f *family, j *backlog.Job, x *wire.QueueSettlementView, now
 // throttleRows returns the rows that one of the backlog's Save methods adds. An older data format has no
 // table for them, so a handler's pause is then in memory only.
 func throttleRows(f *family, save func(*store.Batch)) (batch store.Batch) {
-	if f.domain.CanSteer() {
+	if f.domain.Stores(wire.CapJobSteering) {
 		save(&batch)
 	} else {
 		save(nil)

@@ -35,7 +35,7 @@ func (d *Domain) steer(
 		f.Serve(now)
 		switch j := f.present(s, call, r, id); {
 		case j == nil:
-		case !d.CanSteer():
+		case !d.Stores(wire.CapJobSteering):
 			f.ReplyError(s, call, wire.CodeQueueFull, TextCannotSteer)
 		case steerable(j, now):
 			var rejection *domain.Rejection
@@ -142,7 +142,7 @@ func (d *Domain) steering(to backlog.State, group string, test func(*backlog.Job
 	return operation{to: to, selects: selects}.within(group)
 }
 
-// steers reports whether the operation comes from steering, and so needs CanSteer.
+// steers reports whether the operation comes from steering, and so needs its data format.
 func (o operation) steers() bool { return o.to == backlog.Delayed || o.to == backlog.Dead }
 
 // steerSlice applies such an operation.

@@ -44,7 +44,7 @@ type plan struct {
 	completed  map[*backlog.Job]bool    // by the same commit
 	uniqueKeys map[[2]string]plannedKey // by path and name
 	duplicates int64
-	canControl bool // Domain.CanControl has said so
+	storable   wire.Capabilities // those that the data format is known to allow
 }
 
 type plannedKey struct {
@@ -97,13 +97,15 @@ func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
 
 // checkOptions rejects a job whose options the family cannot store, or not at this time.
 func (p *plan) checkOptions(f *family, j *Job) *domain.Rejection {
-	if !j.controlled() {
+	needs := j.needs()
+	if needs == 0 {
 		return nil
 	}
-	p.canControl = p.canControl || f.domain.CanControl()
+	if rejection := f.domain.Require(needs &^ p.storable); rejection != nil {
+		return rejection
+	}
+	p.storable |= needs
 	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
-	case !p.canControl:
-		return reject(wire.CodeQueueFull, TextOldFormat)
 	case ahead/1000 > longest:
 		return reject(wire.CodeQueueBadRequest, fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest))
 	case j.options.LifetimeMs > 0 && j.options.LifetimeMs <= ahead:

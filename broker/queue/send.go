@@ -16,18 +16,14 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Enqueue stores a job and replies once it is durable.
 func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueRequestView) {
-	job, jobErr := NewJob(r, wire.QueueEntry{
-		Body: req.Body, Delay: req.Delay, Headers: req.Headers.Owned(), MaxAttempts: req.MaxAttempts, ExpiresAfter: req.ExpiresAfter,
-		Priority: req.Priority, Group: string(req.Group), Unique: string(req.Unique), Replace: req.Replace,
-		KeepFinished: req.KeepFinished, HasKeepFinished: req.HasKeepFinished, RunAt: req.RunAt, HasRunAt: req.HasRunAt,
-		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction, DefaultKeepFinished: req.DefaultKeepFinished,
-	})
+	job, jobErr := NewJob(r, fieldset.EntryOfQueueEnqueueRequest(&req))
 	key, keyErr := dedup.Parse(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
 	if err := cmp.Or(jobErr, keyErr); err != nil {
 		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, err.Error())
@@ -70,11 +66,7 @@ func appendJobs(jobs []Job, r pattern.Route, entries wire.QueueEntryList) ([]Job
 	}
 	jobs = slices.Grow(jobs, entries.Len())
 	for e := range entries.All() {
-		body := e.Body
-		e.Body = nil // which NewJob copies itself
-		entry := e.Owned()
-		entry.Body = body
-		job, err := NewJob(r, entry)
+		job, err := NewJob(r, fieldset.EntryOfQueueEntry(&e))
 		if err != nil {
 			return nil, fmt.Errorf("entry %d: %w", len(jobs), err)
 		}
@@ -242,7 +234,7 @@ func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key d
 	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.next(f.domain.Store, len(jobs))}}
 	for i := range jobs {
 		job := &jobs[i]
-		if job.options.Extras().KeepIsDefault && !f.domain.HasJobEndings() {
+		if job.options.Extras().KeepIsDefault && !f.domain.Stores(wire.CapJobEndings) {
 			job = job.withKeepResolved(q.Policy())
 		}
 		original, replaced := s.makeWay(f, batch, q, job)
@@ -255,7 +247,7 @@ func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key d
 			first = backlog.Delayed
 		}
 		if j.Chained() {
-			q.Arrange(j, backlog.Arrival{Replaced: replaced, RunAt: job.runAtMs > 0, StoresShift: f.domain.HasJobEndings()})
+			q.Arrange(j, backlog.Arrival{Replaced: replaced, RunAt: job.runAtMs > 0, StoresShift: f.domain.Stores(wire.CapJobEndings)})
 		}
 		if job.after != nil {
 			j.WaitAfter(flow.After, job.after.jobs, job.after.allowFailure, job.after.firstID)

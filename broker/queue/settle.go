@@ -149,7 +149,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	if e.Kind == outcome.Retried && failedForGood(j, e.Reason) {
 		e.Kind = outcome.Rejected
 	}
-	if e.Kind == outcome.Retried && x.Undecodable && f.domain.HasJobEndings() {
+	if e.Kind == outcome.Retried && x.Undecodable && f.domain.Stores(wire.CapJobEndings) {
 		e.Kind, e.At = outcome.Undecodable, clock.Reached(f.Clock, f.Clock.Wall())
 	}
 	if e.Kind == outcome.Released {

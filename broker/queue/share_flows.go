@@ -38,7 +38,7 @@ func (s *Share) LinkSend(from peer.Session, part *wire.CommitPartSendView) (reje
 		rejection = badRequest("allow_failure needs parent or after")
 	case linked && p.job.hasUniqueKey():
 		rejection = badRequest(textUniqueInFlow)
-	case linked && !s.domain.HasFlows():
+	case linked && !s.domain.Stores(wire.CapFlows):
 		rejection = reject(wire.CodeQueueFull, TextNoFlows)
 	case part.HasParent:
 		rejection = s.linkParent(p, from, part)

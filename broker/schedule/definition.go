@@ -89,7 +89,7 @@ func targetOf(req *wire.ScheduleDefineRequest) (*target, error) {
 func (d *definition) size() int {
 	size := len(d.Route) + len(d.Cron) + len(d.Payload)
 	if t := d.target; t != nil {
-		size += len(t.queue.Text()) + len(t.options.group) + len(t.options.unique)
+		size += len(t.queue.Text()) + len(t.options.Group) + len(t.options.Unique) + t.options.stored.StringBytes()
 	}
 	return size
 }

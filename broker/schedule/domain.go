@@ -122,8 +122,8 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		d.ReplyDispatchError(s, call, wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 		return
 	}
-	if t != nil && (t.options.any() && !d.queues.CanControl() || t.options.keepIsDefault && !d.queues.HasJobEndings()) {
-		d.ReplyDispatchError(s, call, wire.CodeScheduleBackendError, queue.TextOldFormat)
+	if text := d.cannotStore(t); text != "" {
+		d.ReplyDispatchError(s, call, wire.CodeScheduleBackendError, text)
 		return
 	}
 	e := wire.ScheduleEntry{Route: req.Route, Payload: req.Payload}

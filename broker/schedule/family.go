@@ -61,7 +61,7 @@ func (f *family) latest(path string) *definition {
 func (f *family) store(s peer.Session, call peer.Call, changes map[string]*change, reply func() []byte) {
 	count, bytes, intervals := f.count, f.bytes, f.intervals
 	for path, c := range changes {
-		if c.definition != nil && c.when.Interval() > 0 && !f.queues.CanSteer() {
+		if c.definition != nil && c.when.Interval() > 0 && !f.queues.Stores(wire.CapJobSteering) {
 			f.ReplyError(s, call, wire.CodeScheduleBackendError, textOldFormat)
 			return
 		}

@@ -129,7 +129,7 @@ func (d *Domain) Schedules(ctx context.Context, number uint32, sel pattern.Selec
 		}
 		if t := def.target; t != nil {
 			item.Mode, item.Queue, item.Missed = "queue", t.queue.Text(), t.missed.String()
-			item.Group, item.Unique = t.options.group, t.options.unique
+			item.Group, item.Unique = t.options.Group, t.options.Unique
 		}
 		if def.last != 0 {
 			item.LastAt = def.last.start().Format(domain.MilliTime)

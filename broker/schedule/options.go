@@ -3,39 +3,37 @@ package schedule
 import (
 	"errors"
 	"math"
+	"math/bits"
 	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // jobOptions are what a definition gives each of its jobs (H-21). They are a row of
 // store.ScheduleOptions, unless they are zero.
 type jobOptions struct {
-	maxAttempts      uint32
-	priority         int32
-	expiresMs        uint64
-	keepMs           uint64
-	hasKeep, replace bool
-	keepIsDefault    bool // keepMs is default_keep_finished, and hasKeep is false
-	group, unique    string
+	fieldset.JobOptions
+	stored      wire.ScheduleStoredOptions // the row's generated fields, which repeat the options from format 14 on
+	maxAttempts uint32
+	expiresMs   uint64
 }
 
 func optionsOf(req *wire.ScheduleDefineRequest) (jobOptions, error) {
-	o := jobOptions{
-		maxAttempts: req.MaxAttempts, priority: req.Priority, expiresMs: req.ExpiresAfter,
-		keepMs: req.KeepFinished, hasKeep: req.HasKeepFinished, replace: req.Replace, group: req.Group,
-		unique: req.Unique,
-	}
-	if !o.hasKeep && req.DefaultKeepFinished > 0 {
-		o.keepMs, o.keepIsDefault = req.DefaultKeepFinished, true
+	o := jobOptions{maxAttempts: req.MaxAttempts, expiresMs: req.ExpiresAfter}
+	o.FromScheduleDefineRequest(req)
+	o.ToScheduleStoredOptions(&o.stored)
+	if o.HasKeepFinished {
+		o.DefaultKeepFinished = 0
 	}
 	if o.any() && !req.HasQueue {
 		return o, errors.New("the options of a job need a queue")
 	}
-	return o, queue.CheckReplace(o.replace, o.unique)
+	return o, queue.CheckReplace(o.Replace, o.Unique)
 }
 
 func (o jobOptions) any() bool { return o != jobOptions{} }
@@ -43,13 +41,10 @@ func (o jobOptions) any() bool { return o != jobOptions{} }
 // entry returns a message with these options.
 func (o jobOptions) entry(body []byte, headers []wire.QueueHeader) wire.QueueEntry {
 	e := wire.QueueEntry{
-		Body: body, Headers: headers, MaxAttempts: o.maxAttempts, Priority: o.priority,
+		Body: body, Headers: headers, MaxAttempts: o.maxAttempts,
 		ExpiresAfter: o.expiresMs / 1000, ExpiresAfterFraction: uint32(o.expiresMs % 1000),
-		KeepFinished: o.keepMs, HasKeepFinished: o.hasKeep, Replace: o.replace, Group: o.group, Unique: o.unique,
 	}
-	if o.keepIsDefault {
-		e.KeepFinished, e.DefaultKeepFinished, e.HasDefaultKeepFinished = 0, o.keepMs, true
-	}
+	o.ToQueueEntry(&e)
 	return e
 }
 
@@ -61,22 +56,20 @@ func (o jobOptions) describe(info *wire.ScheduleInfo, withEndings bool) (bytes i
 	}
 	info.MaxAttempts, info.HasMaxAttempts = o.maxAttempts, o.maxAttempts > 0
 	info.ExpiresAfter, info.HasExpiresAfter = o.expiresMs, o.expiresMs > 0
-	info.Priority, info.HasPriority = o.priority, o.priority != 0
-	info.Group, info.HasGroup, info.Unique, info.HasUnique = o.group, o.group != "", o.unique, o.unique != ""
-	info.Replace, info.HasReplace, info.KeepFinished, info.HasKeepFinished = o.replace, o.replace, o.keepMs, o.hasKeep
-	if o.keepIsDefault {
-		info.KeepFinished, info.DefaultKeepFinished, info.HasDefaultKeepFinished = 0, o.keepMs, withEndings
-		bytes = defaultKeepFrame
+	o.ToScheduleInfo(info)
+	if info.HasDefaultKeepFinished {
+		info.HasDefaultKeepFinished, bytes = withEndings, carrierFrame
 	}
-	return bytes + optionsFrame + len(o.group) + len(o.unique)
+	bytes += bits.OnesCount64(uint64(o.stored.Needs()))*carrierFrame + len(domain.JoinFields(o.stored, nil))
+	return bytes + optionsFrame + len(o.Group) + len(o.Unique)
 }
 
 // optionsFrame covers an item of the carrier without its strings, and the flag and the count in
 // front of the carrier.
 const optionsFrame = 64
 
-// defaultKeepFrame is the same for the carrier of default_keep_finished.
-const defaultKeepFrame = 32
+// carrierFrame is the same for the carrier of each later capability.
+const carrierFrame = 32
 
 // The flags of a row. Its priority has queue_priority_max added, since stored numbers have no sign.
 const (
@@ -87,37 +80,55 @@ const (
 
 func (o jobOptions) encode() []byte {
 	var flags uint64
-	if o.hasKeep {
+	if o.HasKeepFinished {
 		flags |= hasKeepFlag
 	}
-	if o.replace {
+	if o.Replace {
 		flags |= replaceFlag
 	}
-	if o.keepIsDefault {
+	if o.DefaultKeepFinished > 0 {
 		flags |= defaultKeepFlag
 	}
-	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.priority+bounds.QueuePriorityMax), o.expiresMs,
-		o.keepMs, flags, uint64(len(o.group)))
-	return append(append(row, o.group...), o.unique...)
+	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.Priority+bounds.QueuePriorityMax), o.expiresMs,
+		max(o.KeepFinished, o.DefaultKeepFinished), flags, uint64(len(o.Group)))
+	return domain.JoinFields(o.stored, append(append(row, o.Group...), o.Unique...))
 }
 
 // decodeOptions undoes encode.
 func decodeOptions(value []byte) (o jobOptions, ok bool) {
+	o.stored, value = domain.CutFields[wire.ScheduleStoredOptions](value)
+	o.FromScheduleStoredOptions(&o.stored)
 	var attempts, priority, flags, groupBytes uint64
-	names, ok := store.ReadNumbers(value, &attempts, &priority, &o.expiresMs, &o.keepMs, &flags, &groupBytes)
+	names, ok := store.ReadNumbers(value, &attempts, &priority, &o.expiresMs, &o.KeepFinished, &flags, &groupBytes)
 	if !ok || attempts > math.MaxUint32 || priority > 2*bounds.QueuePriorityMax ||
-		max(o.expiresMs, o.keepMs) > bounds.QueueKeepMsMax ||
+		max(o.expiresMs, o.KeepFinished) > bounds.QueueKeepMsMax ||
 		flags > hasKeepFlag|replaceFlag|defaultKeepFlag ||
-		flags&defaultKeepFlag != 0 && (flags&hasKeepFlag != 0 || o.keepMs == 0) ||
+		flags&defaultKeepFlag != 0 && (flags&hasKeepFlag != 0 || o.KeepFinished == 0) ||
 		groupBytes > uint64(min(len(names), bounds.QueueGroupBytesMax)) {
 		return o, false
 	}
-	o.maxAttempts, o.priority = uint32(attempts), int32(priority)-bounds.QueuePriorityMax
-	o.hasKeep, o.replace = flags&hasKeepFlag != 0, flags&replaceFlag != 0
-	o.keepIsDefault = flags&defaultKeepFlag != 0
-	o.group, o.unique = string(names[:groupBytes]), string(names[groupBytes:])
-	return o, o.any() && len(o.unique) <= bounds.QueueUniqueBytesMax &&
-		queue.CheckReplace(o.replace, o.unique) == nil && utf8.ValidString(o.group) && utf8.ValidString(o.unique)
+	o.maxAttempts, o.Priority = uint32(attempts), int32(priority)-bounds.QueuePriorityMax
+	o.HasKeepFinished, o.Replace = flags&hasKeepFlag != 0, flags&replaceFlag != 0
+	if flags&defaultKeepFlag != 0 {
+		o.KeepFinished, o.DefaultKeepFinished = 0, o.KeepFinished
+	}
+	o.Group, o.Unique = string(names[:groupBytes]), string(names[groupBytes:])
+	return o, o.any() && len(o.Unique) <= bounds.QueueUniqueBytesMax &&
+		queue.CheckReplace(o.Replace, o.Unique) == nil && utf8.ValidString(o.Group) && utf8.ValidString(o.Unique)
+}
+
+// cannotStore returns why a cluster's data format does not allow the options of a target, which may be nil, or "".
+func (d *Domain) cannotStore(t *target) string {
+	if t == nil || !t.options.any() {
+		return ""
+	}
+	if !d.queues.Stores(wire.CapJobControl) || t.options.DefaultKeepFinished > 0 && !d.queues.Stores(wire.CapJobEndings) {
+		return queue.TextOldFormat
+	}
+	if rejection := d.queues.Require(t.options.stored.Needs()); rejection != nil {
+		return rejection.Text
+	}
+	return ""
 }
 
 // hasOptions is false also for no definition.

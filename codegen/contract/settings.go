@@ -1,7 +1,6 @@
 package contract
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -14,6 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/queuepolicy"
@@ -154,10 +154,9 @@ func (r *reader) policy(n *yaml.Node) *Settings {
 	if s == nil || len(r.found) > before {
 		return s
 	}
-	var info wire.QueueInfoReply
-	s.Fill(&info)
-	err := cmp.Or(queuepolicy.Check(&info.Policy), queuepolicy.CheckGroupRate(info.GroupRate, info.GroupRatePeriod))
-	if err != nil {
+	var settings fieldset.PolicySettings
+	s.Fill(&settings)
+	if err := queuepolicy.Check(&settings); err != nil {
 		r.add(n, "SETTING", err.Error(), "change or remove one of these settings")
 	}
 	return s

@@ -5,14 +5,14 @@ package queuepolicy
 import (
 	"errors"
 
-	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 )
 
 // longestFillMs is the longest time in which a bucket may fill. The broker counts it in nanoseconds.
 const longestFillMs = 1_000_000 * 3_600_000
 
 // Check returns an error if settings contradict each other. The codec checks their ranges.
-func Check(p *wire.QueuePolicy) error {
+func Check(p *fieldset.PolicySettings) error {
 	switch {
 	case p.Rate == 0 && (p.RatePeriod > 0 || p.Burst > 0):
 		return errors.New("rate_period and burst need a rate")
@@ -20,13 +20,7 @@ func Check(p *wire.QueuePolicy) error {
 		return errors.New("burst must be at most what the rate allows in a million hours")
 	case p.LongestBackoff > 0 && p.LongestBackoff < p.FirstBackoff:
 		return errors.New("longest_backoff must be at least first_backoff")
-	}
-	return nil
-}
-
-// CheckGroupRate is Check for the rate of each group, which wire.QueuePolicy does not contain.
-func CheckGroupRate(rate uint32, periodMs uint64) error {
-	if rate == 0 && periodMs > 0 {
+	case p.GroupRate == 0 && p.GroupRatePeriod > 0:
 		return errors.New("group_rate_period needs a group_rate")
 	}
 	return nil

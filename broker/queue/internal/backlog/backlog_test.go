@@ -11,8 +11,8 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 type fixture struct {
@@ -111,7 +111,7 @@ func TestConcurrencyCountsReservations(t *testing.T) {
 	x := newFixture(t)
 	first := x.send("q", 0, rows.Extras{})
 	x.send("q", 0, rows.Extras{})
-	first.Queue.SetPolicy(rows.Policy{QueuePolicy: wire.QueuePolicy{Concurrency: 1}})
+	first.Queue.SetPolicy(rows.Policy{PolicySettings: fieldset.PolicySettings{Concurrency: 1}})
 	x.take(1)
 	x.Move(first, Completing)
 	x.take(2)

@@ -21,7 +21,7 @@ func IndexCharge(d *rows.Details) int64 {
 	if !hasOwnExtras(d) {
 		return bounds.QueueMessageOverhead
 	}
-	charge := int64(bounds.QueueMessageOverhead + extrasCharge)
+	charge := int64(bounds.QueueMessageOverhead + extrasCharge + d.Extras().Stored.StringBytes())
 	for _, name := range [...]string{d.Extras().Group, d.Extras().Unique} {
 		if name != "" {
 			charge += chainCharge + int64(len(name))
@@ -32,7 +32,7 @@ func IndexCharge(d *rows.Details) int64 {
 
 // hasOwnExtras reports whether a job has extras from its sending on.
 func hasOwnExtras(d *rows.Details) bool {
-	return d.Chained() || d.Extras().HasKeep || d.Extras().Depth > 0
+	return d.Chained() || d.Extras().HasKeep || d.Extras().Depth > 0 || d.Extras().Stored.Needs() != 0
 }
 
 // deadCharge returns what a dead letter counts on top of IndexCharge, for its time of death.

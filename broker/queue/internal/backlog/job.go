@@ -139,6 +139,7 @@ func (j *Job) Record() *rows.Record {
 		Priority: int32(j.Priority), Group: x.Group, Unique: x.Unique, SentAt: uint64(j.SentMs()), HasSentAt: true,
 		Progress: j.Progress(),
 	}}
+	r.SetStored(x.StoredRecord())
 	if j.state == Delayed {
 		r.ReadyAt, r.HasReadyAt = uint64(j.LastDueMs()), true
 	}

@@ -60,7 +60,7 @@ func (q *Queue) SetPolicy(p rows.Policy) {
 	before, paced, g := *q.Policy(), q.paces(), q.ownGate()
 	g.policy = p
 	now := q.backlog.Env.Clock.Now()
-	g.Configure(&p.QueuePolicy, now)
+	g.Configure(&p.PolicySettings, now)
 	g.newGroup.SetRate(groupRate(&p), now)
 	if q.storesTokens(true) && groupRate(&p) != groupRate(&before) {
 		g.newGroup.Fill(now)

@@ -8,8 +8,8 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // flowJob describes a job of a flow in the queue q.
@@ -45,11 +45,13 @@ func (x *fixture) sendInFlow(f flowJob) *Job {
 
 func (x *fixture) suspend(j *Job) { x.Suspend(j, j.Awaiting("step"), clock.Never) }
 
-func (x *fixture) configure(p wire.QueuePolicy) { x.queue().SetPolicy(rows.Policy{QueuePolicy: p}) }
+func (x *fixture) configure(p fieldset.PolicySettings) {
+	x.queue().SetPolicy(rows.Policy{PolicySettings: p})
+}
 
 func TestSuspendedJobFreesItsSlotAndKeepsItsGroup(t *testing.T) {
 	x := newFixture(t)
-	x.configure(wire.QueuePolicy{Concurrency: 1})
+	x.configure(fieldset.PolicySettings{Concurrency: 1})
 	first := x.sendInFlow(flowJob{group: "g"})
 	second := x.sendInFlow(flowJob{group: "g"})
 	x.sendInFlow(flowJob{})
@@ -61,7 +63,7 @@ func TestSuspendedJobFreesItsSlotAndKeepsItsGroup(t *testing.T) {
 		t.Errorf("the second job waits for %+v", by)
 	}
 	x.Resume(first)
-	x.configure(wire.QueuePolicy{})
+	x.configure(fieldset.PolicySettings{})
 	x.take(1, 4)
 }
 
@@ -178,7 +180,7 @@ func TestDeadLetterHoldsLaterJobsButNotThoseThatWaitForIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newFixture(t)
-			x.queue().SetPolicy(rows.Policy{Steering: rows.Steering{HoldOnDead: true}})
+			x.queue().SetPolicy(rows.Policy{PolicySettings: fieldset.PolicySettings{HoldOnDead: true}})
 			waiting, dead := flow(x)
 			x.sendInFlow(flowJob{group: "g"})
 			x.Move(dead, Dead)
@@ -194,7 +196,7 @@ func TestDeadLetterHoldsLaterJobsButNotThoseThatWaitForIt(t *testing.T) {
 
 func TestDeadParentDoesNotHoldItsChildren(t *testing.T) {
 	x := newFixture(t)
-	x.queue().SetPolicy(rows.Policy{Steering: rows.Steering{HoldOnDead: true}})
+	x.queue().SetPolicy(rows.Policy{PolicySettings: fieldset.PolicySettings{HoldOnDead: true}})
 	x.Move(x.sendInFlow(flowJob{group: "g"}), Dead)
 	x.sendInFlow(flowJob{group: "g", depth: 1})
 	x.take(2)

@@ -31,6 +31,7 @@ type Ending struct {
 	Priority              int8
 	State                 wire.QueueJobState
 	Cause                 rows.Cause
+	Fields                wire.QueueStoredRecord
 	Stored                bool // it has a record
 
 	dropped                              bool // it had a result that was never among the texts
@@ -109,11 +110,13 @@ func (x *Endings) Forget(path string) {
 // Record returns an ending that Find has returned as WAIT reports it.
 func (x *Endings) Record(id uint64, e *Ending) *rows.Record {
 	group, unique, result := x.textsOf(e)
-	return &rows.Record{Cause: e.Cause, QueueJobRecord: wire.QueueJobRecord{
+	r := &rows.Record{Cause: e.Cause, QueueJobRecord: wire.QueueJobRecord{
 		ID: id, State: e.State, Attempts: e.Attempts, MaxAttempts: e.MaxAttempts, Priority: int32(e.Priority),
 		Group: group, Unique: unique, SentAt: e.SentMs, HasSentAt: true, FinishedAt: e.FinishedMs, HasFinishedAt: true,
 		Result: slices.Clone(result), ResultDropped: e.dropped || len(result) < int(e.resultBytes),
 	}}
+	r.SetStored(e.Fields)
+	return r
 }
 
 // Amend applies a late completion to the ending that Find has returned for its job.

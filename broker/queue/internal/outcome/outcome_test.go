@@ -7,7 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 )
 
 func TestEveryEndOfAnAttempt(t *testing.T) {
@@ -169,7 +169,7 @@ func TestEveryEndOfAnAttempt(t *testing.T) {
 
 func TestJobPrecedesPolicyPrecedesBroker(t *testing.T) {
 	limits := &bounds.Limits{QueueAttemptsMax: 9, QueueBackoffFirstMs: 1000, QueueBackoffMaxMs: 2000}
-	policy := &rows.Policy{QueuePolicy: wire.QueuePolicy{MaxAttempts: 4, FirstBackoff: 3000}}
+	policy := &rows.Policy{PolicySettings: fieldset.PolicySettings{MaxAttempts: 4, FirstBackoff: 3000}}
 	for want, got := range map[Options]Options{
 		{9, time.Second, 2 * time.Second, false, 0}:     Effective(&rows.Details{}, &rows.Policy{}, limits),
 		{4, 3 * time.Second, 3 * time.Second, false, 0}: Effective(&rows.Details{}, policy, limits),

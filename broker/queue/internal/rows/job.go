@@ -24,7 +24,7 @@ const (
 // Job is a row of store.QueueMessages. It has five numbers: due time, size, attempts, state and
 // delay. Ten more follow if it has any other details, and after those two if it has files: the size
 // of its large body, and 1 for an attachment. From format 7 on, an extension may follow all these:
-// see appendExtension.
+// see appendExtension. These positions are final: a new field is a line in stored_job in the spec.
 //
 // The body is a row of its own, is followed by the headers, and owns the reference to the files. A
 // worker's reason is a third row.
@@ -68,7 +68,7 @@ func (j *Job) Save(batch *store.Batch) {
 	if extended {
 		row = j.appendExtension(row)
 	}
-	batch.Set(j.Key(), row)
+	batch.Set(j.Key(), domain.JoinFields(j.Extras().Stored, row))
 }
 
 // Erase adds the deletion of the job's rows to a batch, and with reason also that of its reason.
@@ -85,6 +85,7 @@ func (j *Job) Erase(batch *store.Batch, reason bool) {
 
 // DecodeJob undoes Save. It does not validate the path.
 func DecodeJob(k store.Key, value []byte) (j Job, ok bool) {
+	stored, value := domain.CutFields[wire.QueueStoredJob](value)
 	var d Details
 	var due, size, attempts, state, maxAttempts, headerBytes, reasonBytes, cause, losses, readyMs, holdMs uint64
 	var delaySecs, lifetimeSecs, largeBody, attached uint64
@@ -116,6 +117,9 @@ func DecodeJob(k store.Key, value []byte) (j Job, ok bool) {
 	d.HeaderBytes, d.ReasonBytes, d.Cause = uint16(headerBytes), uint16(reasonBytes), Cause(cause)
 	d.LargeBody, d.Attached = uint32(largeBody), attached == 1
 	d.ReadyMs, d.HoldMs = int64(readyMs), int64(holdMs)
+	x := *d.Extras()
+	x.Stored = stored
+	d.SetExtras(x)
 	j.Details, j.Family, j.Path = Share(d), k.Family, k.Name
 	j.DueMs, j.Size, j.State = int64(due), uint16(size), State(state)
 	return j, true

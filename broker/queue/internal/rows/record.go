@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -15,9 +17,26 @@ import (
 // has an Expiry.
 type Record struct {
 	wire.QueueJobRecord
+	Stored      wire.QueueStoredRecord // the fields that the spec declares for the row; see SetStored
 	Cause       Cause
 	ReasonBytes uint16
 	ExpiryMs    uint64 // Unix time at which it is deleted; 0 if it is not stored
+}
+
+// StoredRecord returns the options from format 14 on that a job's record keeps.
+func (x *Extras) StoredRecord() (stored wire.QueueStoredRecord) {
+	var options fieldset.JobOptions
+	options.FromQueueStoredJob(&x.Stored)
+	options.ToQueueStoredRecord(&stored)
+	return stored
+}
+
+// SetStored sets the record's generated fields, and shows the options among them to GET.
+func (r *Record) SetStored(stored wire.QueueStoredRecord) {
+	var options fieldset.JobOptions
+	r.Stored = stored
+	options.FromQueueStoredRecord(&stored)
+	options.ToQueueJobRecord(&r.QueueJobRecord)
 }
 
 // Save adds a record and its Expiry to a batch.
@@ -26,6 +45,7 @@ func (r *Record) Save(batch *store.Batch, family uint32, path string) {
 		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.Cause),
 		uint64(r.ReasonBytes), flag(r.ResultDropped))
 	row = append(appendNames(row, r.Group, r.Unique), r.Result...)
+	row = domain.JoinFields(r.Stored, row)
 	batch.Set(store.QueueRecords.At(family, path, r.ID), row)
 	e := r.Expiry(family, path, len(row))
 	batch.Set(e.Key(), append(store.AppendNumbers(nil, e.size, e.reasonBytes), path...))
@@ -36,6 +56,8 @@ func DecodeRecord(k store.Key, value []byte) (*Record, bool) {
 	r := &Record{QueueJobRecord: wire.QueueJobRecord{
 		State: wire.QueueJobStateCompleted, HasSentAt: true, HasFinishedAt: true,
 	}}
+	stored, value := domain.CutFields[wire.QueueStoredRecord](value)
+	r.SetStored(stored)
 	var cancelled, attempts, maxAttempts, priority, cause, reasonBytes, dropped uint64
 	rest, ok := store.ReadNumbers(value, &r.ExpiryMs, &cancelled, &attempts, &maxAttempts, &priority, &r.SentAt,
 		&r.FinishedAt, &cause, &reasonBytes, &dropped)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -84,13 +85,13 @@ func TestExpiryNamesEveryRowOfItsRecord(t *testing.T) {
 }
 
 func TestOnlyAValidPolicyDecodes(t *testing.T) {
-	for policy, valid := range map[wire.QueuePolicy]bool{
+	for policy, valid := range map[fieldset.PolicySettings]bool{
 		{Paused: true, Rate: 5, Burst: 2, KeepDead: 1000}: true,
 		{Burst: 2}:                           false,
 		{FirstBackoff: 9, LongestBackoff: 8}: false,
 		{KeepFinished: math.MaxUint64}:       false,
 	} {
-		p := Policy{QueuePolicy: policy}
+		p := Policy{PolicySettings: policy}
 		var batch store.Batch
 		p.Save(&batch, 1, "r/a/q")
 		if got, ok := DecodePolicy(store.Split(batch[0].Key), batch[0].Value); ok != valid || got != p {

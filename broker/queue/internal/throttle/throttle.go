@@ -10,6 +10,7 @@ import (
 	"cmp"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -24,7 +25,7 @@ type Gate struct {
 }
 
 // Configure applies a policy.
-func (g *Gate) Configure(p *wire.QueuePolicy, now clock.Instant) {
+func (g *Gate) Configure(p *fieldset.PolicySettings, now clock.Instant) {
 	g.paused, g.concurrency = p.Paused, uint64(p.Concurrency)
 	g.SetRate(Rate{Count: p.Rate, Burst: p.Burst, PeriodMs: p.RatePeriod}, now)
 }

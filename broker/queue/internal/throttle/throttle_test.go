@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -23,7 +24,7 @@ func drain(g *Gate, now clock.Instant) (n int) {
 
 func TestBucketGrantsItsBurstAndThenItsRate(t *testing.T) {
 	var g Gate
-	g.Configure(&wire.QueuePolicy{Rate: 10, Burst: 3}, start)
+	g.Configure(&fieldset.PolicySettings{Rate: 10, Burst: 3}, start)
 	for _, step := range []struct {
 		at   time.Duration
 		want int
@@ -39,9 +40,9 @@ func TestBucketGrantsItsBurstAndThenItsRate(t *testing.T) {
 
 func TestNewRateKeepsTheTokens(t *testing.T) {
 	var g Gate
-	g.Configure(&wire.QueuePolicy{Rate: 10, Burst: 3}, start)
+	g.Configure(&fieldset.PolicySettings{Rate: 10, Burst: 3}, start)
 	g.Spend(start)
-	g.Configure(&wire.QueuePolicy{Rate: 100, Burst: 50}, start)
+	g.Configure(&fieldset.PolicySettings{Rate: 100, Burst: 50}, start)
 	if got := drain(&g, start); got != 2 {
 		t.Errorf("%d deliveries, want 2", got)
 	}
@@ -49,19 +50,19 @@ func TestNewRateKeepsTheTokens(t *testing.T) {
 
 func TestWhatClosesAGate(t *testing.T) {
 	for _, c := range []struct {
-		policy  wire.QueuePolicy
+		policy  fieldset.PolicySettings
 		running uint64
 		held    clock.Instant
 		open    bool
 		state   wire.QueueGate
 	}{
-		{wire.QueuePolicy{}, 99, 0, true, wire.QueueGateOpen},
-		{wire.QueuePolicy{Concurrency: 2}, 1, 0, true, wire.QueueGateOpen},
-		{wire.QueuePolicy{Concurrency: 2}, 2, 0, false, wire.QueueGateConcurrency},
-		{wire.QueuePolicy{Concurrency: 2}, 0, start + 1, false, wire.QueueGateFailover},
-		{wire.QueuePolicy{Concurrency: 2}, 0, start, true, wire.QueueGateOpen},
-		{wire.QueuePolicy{}, 0, start + 1, true, wire.QueueGateFailover},
-		{wire.QueuePolicy{Paused: true}, 0, start + 1, false, wire.QueueGatePaused},
+		{fieldset.PolicySettings{}, 99, 0, true, wire.QueueGateOpen},
+		{fieldset.PolicySettings{Concurrency: 2}, 1, 0, true, wire.QueueGateOpen},
+		{fieldset.PolicySettings{Concurrency: 2}, 2, 0, false, wire.QueueGateConcurrency},
+		{fieldset.PolicySettings{Concurrency: 2}, 0, start + 1, false, wire.QueueGateFailover},
+		{fieldset.PolicySettings{Concurrency: 2}, 0, start, true, wire.QueueGateOpen},
+		{fieldset.PolicySettings{}, 0, start + 1, true, wire.QueueGateFailover},
+		{fieldset.PolicySettings{Paused: true}, 0, start + 1, false, wire.QueueGatePaused},
 	} {
 		var g Gate
 		g.Configure(&c.policy, start)
@@ -74,7 +75,7 @@ func TestWhatClosesAGate(t *testing.T) {
 }
 
 // checkPeriods fails if a period has more of the deliveries than the rate.
-func checkPeriods(t *testing.T, p wire.QueuePolicy, deliveries []clock.Instant) {
+func checkPeriods(t *testing.T, p fieldset.PolicySettings, deliveries []clock.Instant) {
 	t.Helper()
 	for i, last := range deliveries[min(int(p.Rate), len(deliveries)):] {
 		if span := last.Sub(deliveries[i]); span < time.Duration(p.RatePeriod)*time.Millisecond {
@@ -83,7 +84,7 @@ func checkPeriods(t *testing.T, p wire.QueuePolicy, deliveries []clock.Instant) 
 	}
 }
 
-var strictRates = []wire.QueuePolicy{
+var strictRates = []fieldset.PolicySettings{
 	{Rate: 1, RatePeriod: 1000}, {Rate: 19, RatePeriod: 1000}, {Rate: 100, RatePeriod: 1000},
 	{Rate: 5000, RatePeriod: 1000}, {Rate: 40, RatePeriod: 60_000}, {Rate: 700, RatePeriod: 3000},
 }
@@ -132,7 +133,7 @@ func TestBacklogGetsNearlyTheFullRate(t *testing.T) {
 
 func TestRefundOfAnEarlierPeriodMakesNoRoomInThisOne(t *testing.T) {
 	var g Gate
-	g.Configure(&wire.QueuePolicy{Rate: 1}, start)
+	g.Configure(&fieldset.PolicySettings{Rate: 1}, start)
 	later := start.Add(time.Second)
 	got := []int{drain(&g, start), drain(&g, later)}
 	g.Refund(start, later)
@@ -145,7 +146,7 @@ func TestRefundOfAnEarlierPeriodMakesNoRoomInThisOne(t *testing.T) {
 
 func TestRefundOfAnEarlierDeliveryDoesNotBunchTheNextOnes(t *testing.T) {
 	var g Gate
-	g.Configure(&wire.QueuePolicy{Rate: 2}, start)
+	g.Configure(&fieldset.PolicySettings{Rate: 2}, start)
 	later := start.Add(time.Second / 2)
 	got := []int{drain(&g, start), drain(&g, later)}
 	g.Refund(start, later)
