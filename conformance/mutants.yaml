@@ -3523,9 +3523,9 @@
   edits:
   - file: broker/queue/keep.go
     find: |-
-      f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
+      f.Jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
     put: |-
-      if !fault("queue.extend-ignored") { f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation))) }
+      if !fault("queue.extend-ignored") { f.Jobs.Extend(j, now.Add(rows.Seconds(req.Reservation))) }
 
 - id: queue.newest-first
   side: broker
@@ -3546,12 +3546,11 @@
   what: makes delayed messages ready at a start
   killed_by: [QUEUE-RESTART]
   edits:
-  - file: broker/queue/load.go
+  - file: broker/queue/internal/index/load.go
     find: |-
-      clock.Reached(d.Clock, d.Clock.Wall())}
+      clock.Reached(c, c.Wall())
     put: |-
-      clock.Reached(d.Clock, d.Clock.Wall())}
-      if fault("queue.delay-lost") { l.wall = l.wall.AddDate(1, 0, 0) }
+      clock.Reached(c, c.Wall()).AddDate(map[bool]int{true: 1}[fault("queue.delay-lost")], 0, 0)
 
 - id: queue.ids-again
   side: broker
@@ -3559,11 +3558,11 @@
   what: begins its message ids anew at a start
   killed_by: [QUEUE-RESTART]
   edits:
-  - file: broker/queue/load.go
+  - file: broker/queue/internal/index/ids.go
     find: |-
-      d.ids.last = d.ids.limit
+      x.last = x.limit
     put: |-
-      if !fault("queue.ids-again") { d.ids.last = d.ids.limit }
+      if !fault("queue.ids-again") { x.last = x.limit }
 
 - id: queue.overtakes
   side: broker
@@ -3619,7 +3618,7 @@
   what: keeps a key only for queue_key_ms after a restart
   killed_by: [QUEUE-KEY-LIFETIME]
   edits:
-  - file: broker/queue/load.go
+  - file: broker/queue/internal/index/load.go
     find: |-
       row, ok := rows.DecodeIdempotency(k, value)
     put: |-
@@ -3919,7 +3918,7 @@
   what: leaves blocked jobs out of the oldest age
   killed_by: [CONTROL-STALLS]
   edits:
-  - file: broker/queue/stalls.go
+  - file: broker/queue/internal/view/stalls.go
     find: |-
       dueMs = min(dueMs, j.FirstDueMs())
     put: |-
@@ -3931,7 +3930,7 @@
   what: grants a burst at every start
   killed_by: [CONTROL-GATE]
   edits:
-  - file: broker/queue/load.go
+  - file: broker/queue/internal/index/load.go
     find: |-
       q.EmptyBucket()
     put: |-
@@ -4243,7 +4242,7 @@
   what: leaves pauses and held groups out of INFO
   killed_by: [STEER-PAUSE]
   edits:
-  - file: broker/queue/stopped.go
+  - file: broker/queue/internal/view/info.go
     find: |-
       return n, n > 0
     put: |-
@@ -4292,7 +4291,7 @@
   what: leaves the gaps out of INFO
   killed_by: [ENDINGS-GAP]
   edits:
-  - file: broker/queue/endingstream.go
+  - file: broker/queue/internal/view/info.go
     find: |-
       g.Count > 0
     put: |-
@@ -5623,7 +5622,7 @@
   what: lets after name a send that may be a duplicate
   killed_by: [FLOW-AFTER]
   edits:
-  - file: broker/queue/share_flows.go
+  - file: broker/queue/share.go
     find: |-
       earlier[at].job.hasUniqueKey()
     put: |-
@@ -5721,9 +5720,9 @@
   edits:
   - file: broker/queue/follow.go
     find: |-
-      !s.Wants(wire.CapFlows)
+      fieldset.RestrictQueueJobRecord(&r, s.Wants)
     put: |-
-      !s.Wants(wire.CapFlows) && !fault("flow.record-for-older-client")
+      if !fault("flow.record-for-older-client") { fieldset.RestrictQueueJobRecord(&r, s.Wants) }
 
 - id: flow.sdk-empty-checkpoint
   side: sdk

@@ -20,6 +20,7 @@ import (
 	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -37,6 +38,8 @@ type Options struct {
 	Inventory     Lister[adminapi.Lease]
 	Subscriptions Lister[adminapi.NoticeSubscription]
 	Workers       Lister[adminapi.RPCWorker]
+	// Queue serves the paths below /v1/queues.
+	Queue admindispatch.QueueHandler
 	Data
 	Page
 	Console
@@ -163,6 +166,7 @@ func (o Options) pages() map[string]http.Handler {
 	maps.Copy(pages, Probes(o.state))
 	maps.Copy(pages, o.probes)
 	maps.Copy(pages, o.dataPages())
+	maps.Copy(pages, o.queuePages())
 	maps.Copy(pages, o.clusterPages())
 	maps.Copy(pages, o.consolePages())
 	maps.Copy(pages, o.Revocations.pages())

@@ -26,7 +26,8 @@ type Console struct {
 	// Connectors yields those whose names follow after.
 	Connectors func(ctx context.Context, family uint32, after string, yield func(adminapi.Connector) bool) error
 
-	Keys     func(ctx context.Context, family uint32, r pattern.Route, prefix, from []byte, maxBytes int, yield func(adminapi.KVKey) bool) error
+	Keys func(ctx context.Context, family uint32, r pattern.Route, prefix, from []byte, maxBytes int, yield func(adminapi.KVKey) bool) error
+	// Messages serves its path if Options.Queue is nil.
 	Messages func(ctx context.Context, family uint32, r pattern.Route, state string, after uint64, maxBytes int, yield func(adminapi.QueueMessage) bool) error
 	Records  func(ctx context.Context, family uint32, r pattern.Route, before uint64, maxBytes int, yield func(adminapi.StreamRecord) bool) error
 }
@@ -40,7 +41,6 @@ func (c Console) consolePages() map[string]http.Handler {
 		settings.AdminPathRPCRoutes:       paged("routes", c.rpcRoutes, func(r adminapi.RPCRoute) string { return r.Pattern }),
 		settings.AdminPathConnectors:      paged("connectors", c.connectors, func(x adminapi.Connector) string { return x.Name }),
 		settings.AdminPathKVKeys:          paged("keys", c.keys, func(k adminapi.KVKey) string { return k.Key }),
-		settings.AdminPathQueueMessages:   paged("messages", c.messages, func(m adminapi.QueueMessage) string { return m.ID }),
 		settings.AdminPathStreamRecords:   paged("records", c.records, func(r adminapi.StreamRecord) string { return strconv.FormatUint(r.Offset, 10) }),
 	}
 }
@@ -84,7 +84,7 @@ func (c Console) sessions(_ context.Context, q *parameters, yield func(adminapi.
 }
 
 func (c Console) rpcRoutes(ctx context.Context, q *parameters, yield func(adminapi.RPCRoute) bool) error {
-	family, within, after := q.positive("family"), q.selector("pattern", &route.RPC), q.Get("after")
+	family, within, after := q.positive("family"), q.Selector("pattern", &route.RPC), q.Get("after")
 	if q.wrong != nil {
 		return q.wrong
 	}
@@ -100,7 +100,7 @@ func (c Console) connectors(ctx context.Context, q *parameters, yield func(admin
 }
 
 func (c Console) keys(ctx context.Context, q *parameters, yield func(adminapi.KVKey) bool) error {
-	family, r, from, maxBytes := q.positive("family"), q.route("route", &route.KV), q.base64("from"), q.maxBytes()
+	family, r, from, maxBytes := q.positive("family"), q.Route("route", &route.KV), q.base64("from"), q.maxBytes()
 	if q.Has("after") {
 		from = slices.MaxFunc([][]byte{from, append(q.base64("after"), 0)}, bytes.Compare)
 	}
@@ -110,22 +110,8 @@ func (c Console) keys(ctx context.Context, q *parameters, yield func(adminapi.KV
 	return c.Keys(ctx, family, r, []byte(q.Get("prefix")), from, maxBytes, yield)
 }
 
-var messageStates = []string{
-	"", adminapi.QueueMessageStateReady, adminapi.QueueMessageStateDelayed, adminapi.QueueMessageStateBlocked,
-	adminapi.QueueMessageStateReserved, adminapi.QueueMessageStateDead,
-}
-
-func (c Console) messages(ctx context.Context, q *parameters, yield func(adminapi.QueueMessage) bool) error {
-	family, r, state, after, maxBytes := q.positive("family"), q.route("route", &route.Queue), q.Get("state"), q.number("after", 0), q.maxBytes()
-	q.require(slices.Contains(messageStates, state), "state", "ready, delayed, blocked, reserved or dead")
-	if q.wrong != nil {
-		return q.wrong
-	}
-	return c.Messages(ctx, family, r, state, after, maxBytes, yield)
-}
-
 func (c Console) records(ctx context.Context, q *parameters, yield func(adminapi.StreamRecord) bool) error {
-	family, r, before, maxBytes := q.positive("family"), q.route("route", &route.Stream), q.number("before", math.MaxUint64), q.maxBytes()
+	family, r, before, maxBytes := q.positive("family"), q.Route("route", &route.Stream), q.number("before", math.MaxUint64), q.maxBytes()
 	if q.wrong != nil {
 		return q.wrong
 	}

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store"
@@ -23,60 +22,33 @@ type Data struct {
 	// Backup returns an error without writing when the store is not open.
 	Backup      func(ctx context.Context, w io.Writer) error
 	KVRoutes    Lister[adminapi.KVRoute]
-	Queues      Lister[adminapi.Queue]
-	DeadLetters DeadLetterLister
 	Streams     Lister[adminapi.Stream]
 	Retention   Lister[adminapi.RetentionSetting]
 	Consumers   Lister[adminapi.StreamConsumer]
 	Schedules   Lister[adminapi.Schedule]
-	Jobs        JobControl
-	Steering    Steering
-	Flows       Flows
+	DropRecords func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
 
+	// The rest serves the queue's paths if Options.Queue is nil.
+	Queues                      Lister[adminapi.Queue]
+	DeadLetters                 DeadLetterLister
+	Jobs                        JobControl
+	Steering                    Steering
+	Flows                       Flows
 	RetryDead, DropDead, Cancel DeadChange
 	Purge                       func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
-	DropRecords                 func(ctx context.Context, family uint32, sel pattern.Selector, offset uint64, at time.Time, dry bool) (adminapi.Changed, error)
 }
-
-// DeadChange changes the chosen messages of a queue.
-type DeadChange func(ctx context.Context, family uint32, queue pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error)
 
 func (o Options) dataPages() map[string]http.Handler {
 	return map[string]http.Handler{
-		settings.AdminPathBackup:      http.HandlerFunc(o.backup),
-		settings.AdminPathKVRoutes:    byRoute("routes", &route.KV, o.KVRoutes, func(x adminapi.KVRoute) string { return x.Route }),
-		settings.AdminPathQueues:      byRoute("queues", &route.Queue, o.Queues, func(x adminapi.Queue) string { return x.Route }),
-		settings.AdminPathDeadLetters: deadLetters(o.DeadLetters),
-		settings.AdminPathStreams:     byRoute("streams", &route.Stream, o.Streams, func(x adminapi.Stream) string { return x.Route }),
+		settings.AdminPathBackup:   http.HandlerFunc(o.backup),
+		settings.AdminPathKVRoutes: byRoute("routes", &route.KV, o.KVRoutes, func(x adminapi.KVRoute) string { return x.Route }),
+		settings.AdminPathStreams:  byRoute("streams", &route.Stream, o.Streams, func(x adminapi.Stream) string { return x.Route }),
 		settings.AdminPathStreamRetention: byRoute("settings", &route.Stream, o.Retention,
 			func(x adminapi.RetentionSetting) string { return x.Route }),
-		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
-		settings.AdminPathDeadRetry:   o.change(o.RetryDead.run),
-		settings.AdminPathDeadDrop:    o.change(o.DropDead.run),
-		settings.AdminPathQueueCancel: o.change(o.cancel),
-		settings.AdminPathQueuePurge:  o.change(o.purge),
-		settings.AdminPathStreamDrop:  o.change(o.dropRecords),
-
-		settings.AdminPathQueueConfigure: o.change(o.Jobs.configure),
-		settings.AdminPathQueueGroups:    paged("groups", groupsOf(o.Jobs.HeldGroups), nil),
-		settings.AdminPathQueueJob:       endpoint(o.Jobs.job),
-		settings.AdminPathQueueFinished: paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string {
-			return x.ID
-		}),
+		settings.AdminPathSchedules:  byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
+		settings.AdminPathStreamDrop: o.change(o.dropRecords),
 		settings.AdminPathStreamConsumers: byRoute("consumers", &route.Queue, o.Consumers,
 			func(x adminapi.StreamConsumer) string { return x.Queue }),
-
-		settings.AdminPathQueueRunNow:        o.change(o.Steering.RunNow.run),
-		settings.AdminPathDeadAdd:            o.change(o.Steering.MakeDead.run),
-		settings.AdminPathQueueFreeSlots:     o.change(o.Steering.FreeSlots.run),
-		settings.AdminPathQueuePause:         o.change(o.Steering.pause),
-		settings.AdminPathQueueResume:        o.change(o.Steering.resume),
-		settings.AdminPathQueueStoppedGroups: paged("groups", groupsOf(o.Steering.StoppedGroups), nil),
-		settings.AdminPathDeadSearch:         slowEndpoint(o.Steering.searchDead),
-
-		settings.AdminPathQueueFlow:      slowEndpoint(o.Flows.show),
-		settings.AdminPathQueueFlowRetry: o.change(o.Flows.retry),
-		settings.AdminPathQueueSignal:    slowEndpoint(o.signal),
 	}
 }
 
@@ -95,47 +67,15 @@ func (o Options) change(
 	}
 }
 
-func (change DeadChange) run(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
-	queue := q.route("route", &route.Queue)
-	all, ids := q.Get("ids") == "all", map[uint64]bool{}
-	for text := range strings.SplitSeq(q.Get("ids"), ",") {
-		id, err := strconv.ParseUint(text, 10, 64)
-		q.require(err == nil || all, "ids", "comma-separated numbers, or all")
-		ids[id] = true
-	}
-	if q.wrong != nil {
-		return adminapi.Changed{}, q.wrong
-	}
-	return change(ctx, family, queue, func(id uint64) bool { return all || ids[id] })
-}
-
-func (d Data) cancel(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
-	if q.flag("free_slots") {
-		return d.Jobs.CancelAndFree.run(ctx, family, q)
-	}
-	return d.Cancel.run(ctx, family, q)
-}
-
-func (d Data) purge(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
-	queue, freeSlots := q.route("route", &route.Queue), q.flag("free_slots")
-	if q.wrong != nil {
-		return adminapi.Changed{}, q.wrong
-	}
-	if freeSlots {
-		return d.Jobs.PurgeAndFree(ctx, family, queue)
-	}
-	return d.Purge(ctx, family, queue)
-}
-
 func (d Data) dropRecords(ctx context.Context, family uint32, q *parameters) (adminapi.Changed, error) {
-	sel := q.selector("selector", &route.Stream)
+	sel := q.Selector("selector", &route.Stream)
 	var at time.Time
 	offset, err := strconv.ParseUint(q.Get("before"), 10, 64)
 	if err != nil {
 		at, err = time.Parse(time.RFC3339, q.Get("before"))
 	}
 	q.require(err == nil, "before", "an offset or a time such as 2026-01-02T15:04:05Z")
-	dry := q.flag("dry_run")
+	dry := q.Flag("dry_run")
 	if q.wrong != nil {
 		return adminapi.Changed{}, q.wrong
 	}

@@ -48,7 +48,7 @@ func (o Options) familyChange(change func(family uint32) error) slowEndpoint {
 
 func (o Options) thawFamily(r *http.Request) (any, error) {
 	family, q := familyNumber(r)
-	empty := q.flag("empty")
+	empty := q.Flag("empty")
 	if q.wrong != nil {
 		return nil, q.wrong
 	}
@@ -69,7 +69,7 @@ func (o Options) importFamily(w http.ResponseWriter, r *http.Request) {
 	body := newSteadyBody(w, r)
 	defer body.discardRest()
 	family, q := familyNumber(r)
-	i := families.Import{Input: body, Bytes: q.number("bytes", 0), Move: q.flag("move")}
+	i := families.Import{Input: body, Bytes: q.number("bytes", 0), Move: q.Flag("move")}
 	if q.Has("from") {
 		i.From = q.positive("from")
 	}

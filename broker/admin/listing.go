@@ -22,7 +22,7 @@ type listFunc[T any] func(ctx context.Context, q *parameters, yield func(T) bool
 // selected lists the items of a family that the selector in a parameter selects.
 func selected[T any](parameter string, g *pattern.Grammar, list Lister[T]) listFunc[T] {
 	return func(ctx context.Context, q *parameters, yield func(T) bool) error {
-		family, selector := q.positive("family"), q.selector(parameter, g)
+		family, selector := q.positive("family"), q.Selector(parameter, g)
 		if q.wrong != nil {
 			return q.wrong
 		}
@@ -42,7 +42,7 @@ func byRoute[T any](key string, g *pattern.Grammar, list Lister[T], routeOf func
 		if !q.Has("after") {
 			return all(ctx, q, yield)
 		}
-		after, passed := q.route("after", g), false
+		after, passed := q.Route("after", g), false
 		return all(ctx, q, func(item T) bool {
 			if !passed {
 				r, _ := g.ParseRoute(routeOf(item)) // a domain lists only valid routes

@@ -1,21 +1,28 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+	"unicode/utf8"
 
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// parameters reads a query and keeps its first mistake. Once there is one, no result may be used.
+// parameters reads a query and keeps its first mistake. Once there is one, no result may be used. It implements
+// admindispatch.Query.
 type parameters struct {
 	url.Values
+	body  io.Reader // of a change
 	wrong error
 }
 
@@ -30,7 +37,7 @@ func strictQuery(r *http.Request) *parameters {
 			err = fmt.Errorf("the parameter %q is unknown or given twice", name)
 		}
 	}
-	q := &parameters{Values: query}
+	q := &parameters{Values: query, body: r.Body}
 	q.check("query", err)
 	return q
 }
@@ -53,15 +60,25 @@ func (q *parameters) require(valid bool, name, form string) {
 	}
 }
 
-// positive returns a parameter that is a number from 1 on.
-func (q *parameters) positive(name string) uint32 {
-	n, err := strconv.ParseUint(q.Get(name), 10, 32)
-	q.require(err == nil && n > 0, name, "a number, at least 1")
-	return uint32(n)
+// Number returns a decimal parameter within a range.
+func (q *parameters) Number(name string, least, most uint64) uint64 {
+	n, err := strconv.ParseUint(q.Get(name), 10, 64)
+	form := fmt.Sprintf("a number from %d to %d", least, most)
+	switch {
+	case least == 0 && most == math.MaxUint64:
+		form = "a number"
+	case least == 1 && most == math.MaxUint32:
+		form = "a number, at least 1"
+	}
+	q.require(err == nil && least <= n && n <= most, name, form)
+	return n
 }
 
-// flag returns a parameter that is true or false, or false if it is absent.
-func (q *parameters) flag(name string) bool {
+// positive returns a parameter that is a number from 1 on.
+func (q *parameters) positive(name string) uint32 { return uint32(q.Number(name, 1, math.MaxUint32)) }
+
+// Flag returns a parameter that is true or false, or false if it is absent.
+func (q *parameters) Flag(name string) bool {
 	q.require(!q.Has(name) || q.Get(name) == "true" || q.Get(name) == "false", name, "true or false")
 	return q.Get(name) == "true"
 }
@@ -71,9 +88,7 @@ func (q *parameters) number(name string, absent uint64) uint64 {
 	if !q.Has(name) {
 		return absent
 	}
-	n, err := strconv.ParseUint(q.Get(name), 10, 64)
-	q.require(err == nil, name, "a number")
-	return n
+	return q.Number(name, 0, math.MaxUint64)
 }
 
 func (q *parameters) sessionID(name string) uint64 {
@@ -96,14 +111,60 @@ func (q *parameters) maxBytes() int {
 	return int(min(q.positive("max_bytes"), math.MaxInt32))
 }
 
-func (q *parameters) route(name string, g *pattern.Grammar) pattern.Route {
+// Route returns a parameter that is a route.
+func (q *parameters) Route(name string, g *pattern.Grammar) pattern.Route {
 	r, err := g.ParseRoute(q.Get(name))
 	q.check(name, err)
 	return r
 }
 
-func (q *parameters) selector(name string, g *pattern.Grammar) pattern.Selector {
+// Selector returns a parameter that is a selector.
+func (q *parameters) Selector(name string, g *pattern.Grammar) pattern.Selector {
 	sel, err := g.ParseSelector(q.Get(name))
 	q.check(name, err)
 	return sel
+}
+
+// Text returns a parameter that is UTF-8. With a limit above 0 it must not be empty, because an empty name must not
+// widen a change to the whole queue.
+func (q *parameters) Text(name string, limit int) string {
+	text := q.Get(name)
+	if limit > 0 {
+		q.require(text != "" && len(text) <= limit && utf8.ValidString(text), name, fmt.Sprintf("1 to %d bytes of UTF-8", limit))
+	}
+	q.require(utf8.ValidString(text), name, "UTF-8")
+	return text
+}
+
+// OneOf returns a parameter that is one of at least two values, or empty.
+func (q *parameters) OneOf(name string, values ...string) string {
+	text, last := q.Get(name), len(values)-1
+	q.require(text == "" || slices.Contains(values, text), name, strings.Join(values[:last], ", ")+" or "+values[last])
+	return text
+}
+
+// IDs returns a parameter that is comma-separated numbers, or all. An optional one can be none, and is all by default.
+func (q *parameters) IDs(name string, optional bool) (ids admindispatch.IDs) {
+	list, form := q.Get(name), "comma-separated numbers, or all"
+	if optional {
+		list, form = cmp.Or(list, "all"), "comma-separated numbers, all or none"
+	}
+	if list == "all" || optional && list == "none" {
+		return admindispatch.IDs{All: list == "all"}
+	}
+	ids.Listed = map[uint64]bool{}
+	for text := range strings.SplitSeq(list, ",") {
+		id, err := strconv.ParseUint(text, 10, 64)
+		q.require(err == nil, name, form)
+		ids.Listed[id] = true
+	}
+	return ids
+}
+
+// Body returns the body of a change. Unlike a parameter it is never logged, so it can be a user's content.
+func (q *parameters) Body(limit int, limitName string) []byte {
+	value, err := io.ReadAll(io.LimitReader(q.body, int64(limit)+1))
+	q.check("body", err)
+	q.require(len(value) <= limit, "body", fmt.Sprintf("at most %d bytes (%s)", limit, limitName))
+	return value
 }

@@ -3,7 +3,6 @@ package consumer
 import (
 	"time"
 
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
@@ -22,7 +21,7 @@ func (d *Domain) lagAge(number uint32, x *lagging) (age time.Duration) {
 	if x.item.Unread > 0 && x.offeredMs > 0 {
 		age = max(age, now.Sub(time.UnixMilli(int64(x.offeredMs))))
 	}
-	sentMs, headers := queue.FirstUnfinished(d.queues, number, x.queue)
+	sentMs, headers := d.queues.FirstUnfinished(number, x.queue)
 	if sentMs != 0 {
 		age = max(age, now.Sub(time.UnixMilli(sentMs)))
 	}

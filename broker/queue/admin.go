@@ -1,270 +1,223 @@
 package queue
 
 import (
-	"cmp"
 	"context"
-	"encoding/base64"
-	"fmt"
-	"io"
-	"math"
-	"strconv"
+	"errors"
+	"maps"
+	"slices"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/view"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file shows jobs, dead letters and records to the admin interface.
-
-// shownStates are the states as operators see them. Jobs in any other state are not listed.
-var shownStates = [backlog.States]string{
-	backlog.Ready:     adminapi.QueueMessageStateReady,
-	backlog.Delayed:   adminapi.QueueMessageStateDelayed,
-	backlog.Blocked:   adminapi.QueueMessageStateBlocked,
-	backlog.Suspended: adminapi.QueueMessageStateBlocked,
-	backlog.Dead:      adminapi.QueueMessageStateDead,
-	backlog.Reserved:  adminapi.QueueMessageStateReserved,
-	backlog.Settling:  adminapi.QueueMessageStateReserved,
+// operator serves the queue's paths of the admin API. Package view has those that only read.
+type operator struct {
+	view.Admin[*family]
+	domain *Domain
 }
 
-// shown returns how many jobs are listed in a state, or for the empty string in any.
-func shown(q *backlog.Queue, state string) (n uint64) {
-	counts := q.Shown()
-	for s, name := range shownStates {
-		if name != "" && (state == "" || name == state) {
-			n += counts[s]
-		}
+// Admin returns the handler of the queue's paths of the admin API.
+func (d *Domain) Admin() admindispatch.QueueHandler { return d.operator() }
+
+func (d *Domain) operator() operator { return operator{view.Admin[*family]{View: d.View}, d} }
+
+// QueueConfigure changes a policy. An empty parameter may be an unset variable, so "none" removes the stream of endings.
+func (o operator) QueueConfigure(ctx context.Context, p *admindispatch.QueueConfigure) (adminapi.Changed, error) {
+	req := p.Request
+	if _, err := rows.ParseEndings(req.Endings); req.Endings == "none" {
+		req.Endings = ""
+	} else if req.HasEndings && err != nil {
+		return adminapi.Changed{}, invalid("endings", "endings must be a route such as stream://realm/area/resource, or none")
 	}
-	return n
+	if req == (wire.QueueConfigureRequest{}) {
+		return adminapi.Changed{}, invalid("policy", "give at least one setting")
+	}
+	return policyAnswer(o.domain.act(ctx, p.Family, configuring(p.Route, &req)))
 }
 
-// glimpse is a moment of a job, without what the store has of it.
-type glimpse struct {
-	snapshot
-	family *family
-	item   adminapi.QueueMessage
-	dying  bool // an operator's reason may have replaced its last error, and is not durable yet
+// QueuePause pauses a queue or a group.
+func (o operator) QueuePause(ctx context.Context, p *admindispatch.QueuePause) (adminapi.Changed, error) {
+	return policyAnswer(o.domain.act(ctx, p.Family, pausing(p.Route, p.Group, domain.Ms(int64(p.DurationMs)))))
 }
 
-// complete reads the rest of the item, without the lock. A job that was removed meanwhile is not listed.
-func (g *glimpse) complete(maxBytes int) (_ content, listed bool) {
-	c, found, err := g.read(g.family, false)
-	if g.dying && g.details.ReasonBytes > 0 && g.family.Store.Flush() != nil {
-		c.reason = "" // this lifetime has ended, and the reason may be lost
-	}
-	g.item.Body, g.item.Headers, g.item.LastError = domain.Excerpt(c.body, maxBytes), c.adminHeaders(), c.reason
-	g.item.AttachmentSize = c.files.Attachment.Size
-	if err != nil {
-		g.item.Corrupt, g.item.LastError = true, rows.Unreadable.String()
-	}
-	return c, found || err != nil
+// QueueResume ends the pauses of a queue or a group.
+func (o operator) QueueResume(ctx context.Context, p *admindispatch.QueueResume) (adminapi.Changed, error) {
+	return policyAnswer(o.domain.act(ctx, p.Family, unpausing(p.Route, p.Group)))
 }
 
-// Messages lists the jobs of a queue with an ID above after, with the first maxBytes of each body. An empty state lists all.
-func (d *Domain) Messages(
-	ctx context.Context, number uint32, r pattern.Route, state string, after uint64, maxBytes int, yield func(adminapi.QueueMessage) bool,
-) error {
-	complete := func(g glimpse) bool {
-		_, exists := g.complete(maxBytes)
-		return !exists || yield(g.item)
+// policyAnswer returns the answer to one of those three. Only an invalid request is the caller's fault; any
+// other rejection may be transient.
+func policyAnswer(rejection *domain.Rejection, err error) (adminapi.Changed, error) {
+	switch {
+	case err != nil:
+		return adminapi.Changed{}, err
+	case rejection == nil:
+		return adminapi.Changed{Count: 1}, nil
+	case rejection.Code == wire.CodeQueueBadRequest:
+		return adminapi.Changed{}, invalid("policy", rejection.Text)
 	}
-	var listed uint64
-	return domain.Slices(ctx, d.Durable, number, complete, func(f *family) (slice []glimpse, more bool) {
-		q := f.jobs.Queue(r.Path())
-		if q == nil || after == math.MaxUint64 || shown(q, state) == 0 {
-			return nil, false
+	return adminapi.Changed{}, errors.New(rejection.Text)
+}
+
+// The HTTP statuses of rejections. A domain does not import net/http.
+const statusBadRequest, statusConflict = 400, 409
+
+func invalid(name, text string) error {
+	return &admindispatch.Rejection{Status: statusBadRequest, Code: name + ".invalid", Err: errors.New(text)}
+}
+
+// QueueSignal gives a step its value, or with Replace overwrites it.
+func (o operator) QueueSignal(ctx context.Context, p *admindispatch.QueueSignal) (adminapi.Changed, error) {
+	text := "the step already has a value, or has timed out"
+	switch stored, rejection, err := o.signal(ctx, p); {
+	case err != nil:
+		return adminapi.Changed{}, err
+	case stored:
+		return adminapi.Changed{Count: 1, Bytes: uint64(len(p.Body))}, nil
+	case rejection != nil && rejection.Code == wire.CodeQueueFull:
+		return adminapi.Changed{}, errors.New(rejection.Text)
+	case rejection != nil:
+		text = rejection.Text
+	}
+	return adminapi.Changed{}, &admindispatch.Rejection{Status: statusConflict, Code: "signal.rejected", Err: errors.New(text)}
+}
+
+// signal reports whether it has stored the value. If the step was already done, it returns once that is durable.
+func (o operator) signal(ctx context.Context, p *admindispatch.QueueSignal) (stored bool, rejection *domain.Rejection, err error) {
+	noStorage := checkStorage(o.domain, p.Family, forValue)
+	rejection, err = o.domain.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
+		j := f.Jobs.Find(p.Route, p.ID)
+		if j == nil || j.Erased() {
+			return change{}, reject(wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 		}
-		if state == adminapi.QueueMessageStateReserved && listed >= shown(q, state) { // they lead what may be a long backlog
-			return nil, false
-		}
-		table, seen := q.Jobs(), 0
-		if state == adminapi.QueueMessageStateDead {
-			table = q.DeadLetters()
-		}
-		table.Ascend(after+1, func(id uint64, j *backlog.Job) bool {
-			after = id
-			if name := shownStates[j.Shown().State()]; name != "" && (state == "" || name == state) {
-				slice = append(slice, glimpseOf(f, j))
-			}
-			seen++
-			more = seen == bounds.StorageSliceMax
-			return !more
-		})
-		listed += uint64(len(slice))
-		return slice, more
+		c, done, rejection := f.setValue(j, p.Step, p.Body, p.Replace, noStorage)
+		stored = done == nil && rejection == nil
+		return c, rejection
 	})
+	return stored, rejection, err
 }
 
-func glimpseOf(f *family, job *backlog.Job) glimpse {
-	j := job.Shown()
-	item := adminapi.QueueMessage{
-		ID: strconv.FormatUint(j.ID, 10), State: shownStates[j.State()], Attempts: j.Attempts,
-		SentAt: domain.FormatMs(j.SentMs()), Size: j.BodySize(),
-		LargeBody: j.LargeBody > 0, HasAttachment: j.Attached,
-		Group: j.Extras().Group, Unique: j.Extras().Unique, Progress: j.Progress(),
-		Priority: shownPriority(j.Priority), HeldSlot: j.Unattended(),
-		InFlow: f.flows.Node(j.ID) != nil, AwaitedStep: j.Awaits(),
-	}
-	if j.State() == backlog.Delayed {
-		item.ReadyAt = domain.FormatMs(j.LastDueMs())
-	}
-	if w := f.workers.Workers()[j.Holder()]; w != nil && item.State == adminapi.QueueMessageStateReserved {
-		item.Session = fmt.Sprintf("%016x", w.Session.Incarnation())
-	}
-	return glimpse{snapshot{job, job.Details}, f, item, job.Burying()}
+// QueueCancel removes waiting jobs.
+func (o operator) QueueCancel(ctx context.Context, p *admindispatch.QueueCancel) (adminapi.Changed, error) {
+	return o.domain.change(ctx, p.Family, p.Route, cancelling(p.Ids.Has, p.FreeSlots))
 }
 
-// shownPriority returns the empty string for the default.
-func shownPriority(priority int8) string {
-	if priority == 0 {
-		return ""
+// QueuePurge removes all jobs and records.
+func (o operator) QueuePurge(ctx context.Context, p *admindispatch.QueuePurge) (adminapi.Changed, error) {
+	return o.domain.change(ctx, p.Family, p.Route, purging(p.FreeSlots))
+}
+
+// DeadRetry makes dead letters ready again.
+func (o operator) DeadRetry(ctx context.Context, p *admindispatch.DeadRetry) (adminapi.Changed, error) {
+	return o.domain.change(ctx, p.Family, p.Route, retrying(p.Ids.Has))
+}
+
+// DeadDrop removes dead letters.
+func (o operator) DeadDrop(ctx context.Context, p *admindispatch.DeadDrop) (adminapi.Changed, error) {
+	return o.domain.change(ctx, p.Family, p.Route, dropping(p.Ids.Has))
+}
+
+// QueueRunNow ends the delay of jobs. "all" chooses only backed-off jobs, so that jobs sent for later stay delayed.
+func (o operator) QueueRunNow(ctx context.Context, p *admindispatch.QueueRunNow) (adminapi.Changed, error) {
+	if p.Ids.All {
+		return o.domain.change(ctx, p.Family, p.Route, o.domain.runningBackedOff(""))
 	}
-	return strconv.Itoa(int(priority))
+	return o.domain.change(ctx, p.Family, p.Route, o.domain.runningNow(p.Ids.Has))
 }
 
-func (c content) adminHeaders() []adminapi.MessageHeader {
-	headers := make([]adminapi.MessageHeader, len(c.headers))
-	for i, h := range c.headers {
-		headers[i] = adminapi.MessageHeader{Name: h.Key, Value: h.Value}
+// DeadAdd makes dead letters of waiting jobs. "all" chooses only those that have failed and are backed off.
+func (o operator) DeadAdd(ctx context.Context, p *admindispatch.DeadAdd) (adminapi.Changed, error) {
+	if p.Ids.All {
+		return o.domain.change(ctx, p.Family, p.Route, o.domain.buryingBackedOff(""))
 	}
-	return headers
+	return o.domain.change(ctx, p.Family, p.Route, o.domain.burying(p.Ids.Has))
 }
 
-// DeadLetters lists dead letters without their large bodies.
-//
-// Deprecated: Use DeadLettersWithBodies.
-func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
-	none := func(uint64) bool { return false }
-	return d.DeadLettersWithBodies(ctx, number, sel, none, func(item adminapi.DeadLetter, _ func(io.Writer) error) bool { return yield(item) })
-}
-
-// DeadLettersWithBodies lists dead letters for the admin interface, and for a large body that is
-// wanted also what writes it (T-26). One that cannot be read is marked as corrupt, so that it can
-// be found and dropped.
-func (d *Domain) DeadLettersWithBodies(
-	ctx context.Context, number uint32, sel pattern.Selector, wanted func(id uint64) bool,
-	yield func(item adminapi.DeadLetter, largeBody func(io.Writer) error) bool,
-) error {
-	var failed error
-	var f *family
-	each := func(q *backlog.Queue) bool {
-		for x := deadFrom(f, q, 0); x.job != nil; x = deadFrom(f, q, x.job.ID+1) {
-			c, found, err := x.read(f, false)
-			item := deadLetter(x, c)
-			if err != nil {
-				item.Corrupt, item.Reason = true, rows.Unreadable.String()
-			}
-			var largeBody func(io.Writer) error
-			if found && item.LargeBody && wanted(x.job.ID) {
-				largeBody = func(w io.Writer) error { return f.Store.StreamFile(ctx, w, c.files.Body) }
-				failed = largeBody(io.Discard) // once the body has begun, it is too late to mark it
-				if store.IsCorruption(failed) {
-					item.Corrupt, item.Headers, largeBody, failed = true, []adminapi.MessageHeader{}, nil, nil
-				}
-				item.LargeBody = largeBody == nil
-			}
-			if ctx.Err() != nil || failed != nil || (found || item.Corrupt) && !yield(item, largeBody) {
-				return false
-			}
+// QueueFlowRetry retries the dead letters that break the flow of a job. The broker then requeues the jobs that died of
+// them.
+func (o operator) QueueFlowRetry(ctx context.Context, p *admindispatch.QueueFlowRetry) (total adminapi.Changed, _ error) {
+	if err := o.domain.Available(store.Removing); err != nil {
+		return total, err
+	}
+	causes, err := o.FlowBreakers(ctx, p.Family, p.Route, p.ID)
+	if err != nil {
+		return total, err
+	}
+	for _, text := range slices.Sorted(maps.Keys(causes)) {
+		queue, err := route.Queue.ParseRoute(text)
+		if err != nil {
+			return total, err
 		}
+		changed, err := o.domain.change(ctx, p.Family, queue, retrying(func(id uint64) bool { return causes[text][id] }))
+		addChanged(&total, changed)
+		if err != nil {
+			return total, err
+		}
+	}
+	return total, nil
+}
+
+// QueueFreeSlots frees held slots.
+func (o operator) QueueFreeSlots(ctx context.Context, p *admindispatch.QueueFreeSlots) (adminapi.Changed, error) {
+	return o.domain.freeSlots(ctx, p.Family, p.Route, p.Ids.Has)
+}
+
+// freeSlots lets the chosen reservations expire now, if their job is cancelled or their worker's session
+// has ended. Unlike cancelling, it removes no job.
+func (d *Domain) freeSlots(
+	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
+) (total adminapi.Changed, err error) {
+	if err := d.Available(store.Removing); err != nil {
+		return total, err
+	}
+	var from uint64
+	count := func(*backlog.Job) bool {
+		total.Count++
 		return true
 	}
-	queuesOf := func(listed *family) domain.Ordered[*backlog.Queue] {
-		f = listed
-		return f.jobs.Queues()
-	}
-	err := domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *backlog.Queue) (*backlog.Queue, bool) {
-		return q, q.DeadLetters().Len() > 0 && sel.Matches(q.Route)
-	})
-	return cmp.Or(failed, err)
-}
-
-// deadFrom takes the lock and returns the first dead letter from an id on, if there is one.
-func deadFrom(f *family, q *backlog.Queue, id uint64) (x snapshot) {
-	f.Do(func() {
-		if it := q.DeadLetters().Iter(); it.Seek(id) {
-			x = snapshot{it.Value(), it.Value().Details}
+	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) (held []*backlog.Job, more bool) {
+		held, from = heldFrom(f.Jobs.Queue(r.Path()), from, chosen)
+		for _, j := range held {
+			f.attempts.expire(j)
 		}
+		f.announce()
+		return held, from != 0
 	})
-	return x
+	if err != nil {
+		return total, err
+	}
+	return total, d.Store.Flush()
 }
 
-func deadLetter(x snapshot, c content) adminapi.DeadLetter {
-	j, d := x.job, x.details
-	return adminapi.DeadLetter{
-		Route: j.Queue.Route.Text(), ID: strconv.FormatUint(j.ID, 10), Attempts: d.Attempts, Reason: c.reason,
-		DueAt: domain.FormatMs(j.DueMs), SentAt: domain.FormatMs(x.sentMs()), Body: base64.StdEncoding.EncodeToString(c.body),
-		Headers: c.adminHeaders(), Size: uint64(j.Size) + uint64(d.LargeBody),
-		LargeBody: d.LargeBody > 0, HasAttachment: d.Attached, AttachmentSize: c.files.Attachment.Size,
-		Priority: shownPriority(d.Priority), Group: d.Extras().Group, Unique: d.Extras().Unique,
+// heldFrom returns the chosen jobs with a held slot in one slice of a queue, which may be nil. The next
+// slice begins at next, unless that is 0.
+func heldFrom(q *backlog.Queue, from uint64, chosen func(id uint64) bool) (held []*backlog.Job, next uint64) {
+	if q == nil {
+		return nil, 0
 	}
-}
-
-// Job is Get for the admin interface.
-func (d *Domain) Job(number uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
-	if err := d.Available(store.Reading); err != nil {
-		return adminapi.QueueJob{}, err
+	if slots, _ := q.HeldSlots(); slots == 0 {
+		return nil, 0
 	}
-	f, removed, dying := d.Mailbox(number).Family, false, false
-	f.Do(func() {
-		j := f.jobs.Find(r, id)
-		removed, dying = j != nil && j.Erased(), j != nil && j.Burying()
-	})
-	if removed || dying {
-		if err := d.Store.Flush(); err != nil {
-			return adminapi.QueueJob{}, err
+	seen := 0
+	q.Jobs().Ascend(from, func(id uint64, j *backlog.Job) bool {
+		if seen == bounds.StorageSliceMax {
+			next = id
+			return false
 		}
-	}
-	whole, err := lookUp(f, r, id, removed)
-	return adminJob(whole), err
-}
-
-// RecentJob is Job that also knows the latest endings of jobs without a record, as Wait does.
-func RecentJob(d *Domain, number uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
-	job, err := d.Job(number, r, id)
-	if err != nil || job.State != adminapi.QueueJobStateUnknown {
-		return job, err
-	}
-	f := d.Mailbox(number).Family
-	var recent *rows.Record
-	f.Do(func() { recent = recentEnding(f, r.Path(), id) })
-	if recent == nil {
-		return job, nil
-	}
-	if err := d.Store.Flush(); err != nil { // an ending is remembered before it is durable
-		return job, err
-	}
-	whole, err := f.stored.WithLastError(recent)
-	return adminJob(whole), err
-}
-
-// Finished lists the records of a queue with an ID below before, or all for 0, by falling ID.
-func (d *Domain) Finished(
-	ctx context.Context, number uint32, r pattern.Route, before uint64, yield func(adminapi.QueueJob) bool,
-) error {
-	if err := d.Available(store.Reading); err != nil {
-		return err
-	}
-	stored := d.Mailbox(number).Family.stored
-	return stored.List(ctx, r.Path(), cmp.Or(before, math.MaxUint64), func(r wire.QueueJobRecord) bool { return yield(adminJob(r)) })
-}
-
-func adminJob(r wire.QueueJobRecord) adminapi.QueueJob {
-	job := adminapi.QueueJob{
-		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
-		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
-		Result: base64.StdEncoding.EncodeToString(r.Result), ResultDropped: r.ResultDropped,
-	}
-	if r.HasSentAt {
-		job.SentAt = domain.FormatMs(int64(r.SentAt))
-	}
-	if r.HasFinishedAt {
-		job.FinishedAt = domain.FormatMs(int64(r.FinishedAt))
-	}
-	return job
+		seen++
+		if (j.State() == backlog.Stub || j.Unattended()) && chosen(id) {
+			held = append(held, j)
+		}
+		return true
+	})
+	return held, next
 }

@@ -35,12 +35,12 @@ type fate struct {
 // decide returns the fate of a job after an event, and changes nothing.
 func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
 	f := a.family
-	x := fate{Outcome: f.jobs.Decide(j, e), job: j, to: backlog.Ready}
+	x := fate{Outcome: f.Jobs.Decide(j, e), job: j, to: backlog.Ready}
 	if ms := x.Delay.Milliseconds(); x.Jitter {
 		x.Delay = domain.Ms(ms - int64(f.token()%uint64(ms/2+1)))
 	}
 	if x.Requeue {
-		x.Details = f.jobs.Requeued(x.Details, x.Delay)
+		x.Details = f.Jobs.Requeued(x.Details, x.Delay)
 	}
 	if x.DeadOf != "" {
 		x.to = backlog.Dead
@@ -67,7 +67,7 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 		x.Details = &d
 	}
 	j.Save(batch, x.to, x.Details)
-	streamDeath(f, batch, x)
+	f.streamDeath(batch, x)
 	if x.Reason != "" && x.Details.ReasonBytes > 0 && !j.Erased() {
 		batch.Set(rows.ReasonKey(f.Number, j.ID), []byte(x.Reason))
 	}
@@ -76,14 +76,14 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 // publish moves a job to its fate. The step ends with announce.
 func (a *attempts) publish(x fate) {
 	f, j := a.family, x.job
-	f.jobs.Return(j, x.to, x.Details, x.at)
-	f.flows.Observe(j)
+	f.Jobs.Return(j, x.to, x.Details, x.at)
+	f.Flows.Observe(j)
 	if x.to != backlog.Dead {
 		return
 	}
 	a.reportDead(x)
 	if f.waiters.await(j) {
-		f.waiters.answer(j, recordOf(f, j))
+		f.waiters.answer(j, f.RecordOf(j))
 	}
 }
 
@@ -91,7 +91,7 @@ func (a *attempts) publish(x fate) {
 func (a *attempts) end(j *backlog.Job, e outcome.Event) {
 	var batch store.Batch
 	a.endIn(&batch, j, e)
-	submitBuffered(a.family, batch)
+	a.family.submitBuffered(batch)
 }
 
 // endIn is end with the caller's batch. Only a cancellation, or a death that the job's group, its unique
@@ -117,21 +117,21 @@ func (a *attempts) endIn(batch *store.Batch, j *backlog.Job, e outcome.Event) {
 func (a *attempts) expire(j *backlog.Job) {
 	switch f := a.family; {
 	case j.State().Held() && j.Orphaned():
-		a.lose(j, outcome.SessionEnded, f.jobs.AssignBlame(j))
+		a.lose(j, outcome.SessionEnded, f.Jobs.AssignBlame(j))
 	case j.State().Held():
-		a.lose(j, outcome.ReservationExpired, f.jobs.AssignBlame(j))
+		a.lose(j, outcome.ReservationExpired, f.Jobs.AssignBlame(j))
 	case j.State() == backlog.Dead:
-		if f.jobs.DeadLetterExpired(j) && !spareForFlow(f, j) {
+		if f.Jobs.DeadLetterExpired(j) && !f.spareForFlow(j) {
 			f.domain.metrics.DeadLettersExpiredTotal.Inc()
 			var batch store.Batch
-			x := remove(f, &batch, j, ending{state: wire.QueueJobStateCancelled, forget: true})
+			x := f.remove(&batch, j, ending{state: wire.QueueJobStateCancelled, forget: true})
 			f.Submit(batch, store.Buffered, func() { x.publish(f) })
 		}
 	case j.Expired(f.Clock.Now()):
 		a.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
 	default:
-		f.jobs.EndDelay(j)
-		f.flows.Observe(j)
+		f.Jobs.EndDelay(j)
+		f.Flows.Observe(j)
 	}
 }
 
@@ -141,10 +141,10 @@ func (a *attempts) expire(j *backlog.Job) {
 func (a *attempts) abandon(j *backlog.Job, orderly bool) {
 	f, blame := a.family, backlog.Blameless
 	if !f.drains() {
-		blame = f.jobs.AssignBlame(j)
+		blame = f.Jobs.AssignBlame(j)
 	}
 	if finished := orderly && !j.Settles(); j.Kept() || j.MayRunUnstored() && !finished {
-		f.jobs.Orphan(j, blame)
+		f.Jobs.Orphan(j, blame)
 	} else {
 		a.lose(j, outcome.SessionEnded, blame)
 	}
@@ -153,7 +153,7 @@ func (a *attempts) abandon(j *backlog.Job, orderly bool) {
 // lose ends a reservation that its holder has not ended.
 func (a *attempts) lose(j *backlog.Job, kind outcome.Kind, blame backlog.Blame) {
 	if j.State() == backlog.Stub {
-		endStub(a.family, j, j.Token())
+		a.family.endStub(j, j.Token())
 		return
 	}
 	a.family.domain.metrics.ReturnedTotal.Inc()
@@ -172,20 +172,20 @@ type superseded struct {
 
 // cancelSuperseded starts that task, if there are such jobs.
 func (a *attempts) cancelSuperseded() {
-	if f := a.family; len(f.jobs.Superseded(1)) > 0 {
-		f.wheel.Add(&superseded{family: f})
+	if f := a.family; len(f.Jobs.Superseded(1)) > 0 {
+		f.Wheel.Add(&superseded{family: f})
 	}
 }
 
 // Expire is part of timer.Task.
 func (s *superseded) Expire() {
 	f := s.family
-	jobs := f.jobs.Superseded(bounds.StorageSliceMax)
+	jobs := f.Jobs.Superseded(bounds.StorageSliceMax)
 	for _, j := range jobs {
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
 	}
 	if len(jobs) == bounds.StorageSliceMax {
-		f.wheel.Set(s, f.Clock.Now().Add(time.Millisecond)) // others get the lock meanwhile
+		f.Wheel.Set(s, f.Clock.Now().Add(time.Millisecond)) // others get the lock meanwhile
 	}
 }
 
@@ -195,7 +195,7 @@ func (a *attempts) reportDead(x fate) {
 	f := a.family
 	f.domain.metrics.DeadLettersTotal.WithLabelValues(x.DeadOf).Inc()
 	if !a.Links().Filed() {
-		f.wheel.Set(a, f.Clock.Now().Add(time.Second))
+		f.Wheel.Set(a, f.Clock.Now().Add(time.Second))
 	}
 	a.deadLetters++
 	if a.deadLetters <= bounds.QueueDeadLoggedMax {
@@ -217,7 +217,7 @@ func (a *attempts) Expire() {
 
 // FlushLog logs the counts of dead letters that are still held back. It is for the end of the broker.
 func (d *Domain) FlushLog() {
-	for _, f := range familiesWhere(d, nil) {
+	for _, f := range d.families() {
 		f.Do(f.attempts.Expire)
 	}
 }

@@ -27,23 +27,23 @@ func (d *Domain) AwaitStep(s peer.Session, call peer.Call, r pattern.Route, req 
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
 		if j == nil {
-			endStub(f, f.jobs.Find(r, req.MessageID), req.Token) // its worker sends no outcome after this answer
+			f.endStub(f.Jobs.Find(r, req.MessageID), req.Token) // its worker sends no outcome after this answer
 			return
 		}
 		if !j.HeldBy(j.Holder(), req.Token, now) {
-			answerStaleAwait(f, s, call, j, name)
-		} else if rejection := cmp.Or(checkNewStep(f, j, name, 0), checkStepRoom(f, j, name, 0)); rejection != nil {
+			f.answerStaleAwait(s, call, j, name)
+		} else if rejection := cmp.Or(f.checkNewStep(j, name, 0), f.checkStepRoom(j, name, 0)); rejection != nil {
 			noteFatal(j, rejection)
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		} else {
-			await(f, s, call, j, name, &req)
+			f.await(s, call, j, name, &req)
 		}
 	})
 }
 
 // answerStaleAwait answers a request without the job's reservation, which may repeat the one that ended it.
-func answerStaleAwait(f *family, s peer.Session, call peer.Call, j *backlog.Job, name string) {
-	whenDurable(f, s, call, j.State() == backlog.Settling, func(call peer.Call) {
+func (f *family) answerStaleAwait(s peer.Session, call peer.Call, j *backlog.Job, name string) {
+	f.whenDurable(s, call, j.State() == backlog.Settling, func(call peer.Call) {
 		f.Do(func() {
 			if j.Awaits() == name {
 				s.Reply(call, suspendedReply)
@@ -54,8 +54,8 @@ func answerStaleAwait(f *family, s peer.Session, call peer.Call, j *backlog.Job,
 	})
 }
 
-func await(f *family, s peer.Session, call peer.Call, j *backlog.Job, name string, req *wire.QueueAwaitStepRequestView) {
-	skipOccurrence(f, j)
+func (f *family) await(s peer.Session, call peer.Call, j *backlog.Job, name string, req *wire.QueueAwaitStepRequestView) {
+	f.skipOccurrence(j)
 	changes := &settlements{}
 	step := changes.expect(f, j, name, req)
 	now, reply := f.Clock.Now(), suspendedReply
@@ -63,10 +63,10 @@ func await(f *family, s peer.Session, call peer.Call, j *backlog.Job, name strin
 	case state != wire.QueueStepStateDone:
 		changes.suspend(f, j, step)
 	case step.NeedsClosing(now):
-		changes.steps = append(changes.steps, f.flows.Close(&changes.batch, step))
+		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
 		reply = domain.Encode(doneReply(timedOut, nil))
 	default:
-		answerWithValue(f, s, call, step, func(value []byte) domain.Message { return doneReply(timedOut, value) })
+		f.answerWithValue(s, call, step, func(value []byte) domain.Message { return doneReply(timedOut, value) })
 		return
 	}
 	request := f.Hold(s, call)
@@ -86,7 +86,7 @@ func doneReply(timedOut bool, value []byte) domain.Message {
 
 // expect returns the awaited step. It adds its row if that is new, or is not done and gets its first deadline.
 func (c *settlements) expect(f *family, j *backlog.Job, name string, req *wire.QueueAwaitStepRequestView) *flow.Step {
-	step := f.flows.Node(j.ID).Step(name)
+	step := f.Flows.Node(j.ID).Step(name)
 	if step != nil {
 		state, _ := step.State(f.Clock.Now())
 		if state == wire.QueueStepStateDone || step.DeadlineMs != 0 || !req.HasTimeout {
@@ -94,9 +94,9 @@ func (c *settlements) expect(f *family, j *backlog.Job, name string, req *wire.Q
 		}
 	}
 	if req.HasTimeout {
-		step = f.flows.SetDeadline(&c.batch, j, name, domain.Ms(int64(req.Timeout)))
+		step = f.Flows.SetDeadline(&c.batch, j, name, domain.Ms(int64(req.Timeout)))
 	} else {
-		step = f.flows.Expect(&c.batch, j, name)
+		step = f.Flows.Expect(&c.batch, j, name)
 	}
 	c.steps = append(c.steps, step)
 	return step

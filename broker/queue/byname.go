@@ -1,14 +1,11 @@
 package queue
 
 import (
-	"context"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -35,14 +32,14 @@ func (d *Domain) GetUnique(s peer.Session, call peer.Call, r pattern.Route, req 
 		answer := func(call peer.Call) {
 			found := &rows.Record{}
 			f.Do(func() {
-				if j := f.jobs.Queue(path).FindUnique(key); j != nil {
-					found = recordOf(f, j)
+				if j := f.Jobs.Queue(path).FindUnique(key); j != nil {
+					found = f.RecordOf(j)
 				}
 			})
-			whole, err := f.stored.WithLastError(found)
-			answerRecord(f, s, call, whole, err)
+			whole, err := f.Stored.WithLastError(found)
+			f.answerRecord(s, call, whole, err)
 		}
-		if q := f.jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s)) { // ST-04
+		if q := f.Jobs.Queue(path); q != nil && (q.Changing() || q.Count(backlog.Stub) > 0 || f.isSteering(s)) { // ST-04
 			f.AfterFlush(s, call, answer)
 		} else {
 			f.Then(func() { answer(call) })
@@ -64,14 +61,6 @@ func (d *Domain) CancelGroup(s peer.Session, call peer.Call, r pattern.Route, re
 	if group := string(req.Group); !d.rejectsEmpty(s, call, "group", group) {
 		d.changeFor(s, call, r, cancellingByName(req.Force, req.FreeSlots).within(group))
 	}
-}
-
-// CancelJobsOfGroup is CancelGroup for the admin interface, and leaves running jobs alone.
-func CancelJobsOfGroup(ctx context.Context, d *Domain, number uint32, r pattern.Route, group string) (adminapi.Changed, error) {
-	if group == "" {
-		return adminapi.Changed{}, PolicyError("group must not be empty")
-	}
-	return d.change(ctx, number, r, cancellingByName(false, false).within(group))
 }
 
 // cancellingByName includes the jobs that are being stored, or it would miss both a replaced job and its

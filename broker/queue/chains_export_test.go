@@ -14,7 +14,7 @@ import (
 // first difference to what was maintained step by step.
 func (d *Domain) Verify() (err error) {
 	for _, b := range d.All {
-		for _, q := range b.Family.jobs.Queues().All {
+		for _, q := range b.Family.Jobs.Queues().All {
 			err = cmp.Or(err, verifyChains(q), verifyLifts(q), verifyGate(q))
 		}
 	}
@@ -170,10 +170,10 @@ func inChain(j *backlog.Job) bool {
 // DrainIDs removes the jobs from memory as one worker would complete them, and returns their ids.
 func (d *Domain) DrainIDs() (ids []uint64) {
 	for _, b := range d.All {
-		for _, q := range b.Family.jobs.Queues().All {
+		for _, q := range b.Family.Jobs.Queues().All {
 			for j := q.FirstReady(domain.Inline); j != nil; j = q.FirstReady(domain.Inline) {
 				ids = append(ids, j.ID)
-				b.Family.jobs.Move(j, backlog.Gone)
+				b.Family.Jobs.Move(j, backlog.Gone)
 			}
 		}
 	}
@@ -181,9 +181,9 @@ func (d *Domain) DrainIDs() (ids []uint64) {
 }
 
 // ReadyJobs returns how many jobs a follower would deliver at once.
-func (x *Mirror) ReadyJobs() (n uint64) {
-	for _, f := range x.families {
-		n += f.jobs.Totals().Jobs[backlog.Ready]
+func ReadyJobs(x *Mirror) (n uint64) {
+	for _, f := range field(x, "families").Seq2() {
+		n += field(f.Interface(), "Jobs").Interface().(*backlog.Backlog).Totals().Jobs[backlog.Ready]
 	}
 	return n
 }

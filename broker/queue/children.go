@@ -80,7 +80,7 @@ func (j *Job) hasUniqueKey() bool { return j.options.Extras().Unique != "" }
 
 // check finds the parent, and rejects a step that it cannot have after planned others of the same request.
 func (p *parentStep) check(f *family, planned int) *domain.Rejection {
-	p.job, p.existing = f.jobs.Queue(p.Path).Find(p.ID), nil
+	p.job, p.existing = f.Jobs.Queue(p.Path).Find(p.ID), nil
 	if p.job == nil || p.job.Erased() {
 		return reject(wire.CodeQueueMessageNotFound, fmt.Sprintf("the parent job %d has ended, or is not in that queue", p.ID))
 	}
@@ -88,7 +88,7 @@ func (p *parentStep) check(f *family, planned int) *domain.Rejection {
 }
 
 func (p *parentStep) checkStep(f *family, planned int) *domain.Rejection {
-	switch step := f.flows.Node(p.ID).Step(p.Name); {
+	switch step := f.Flows.Node(p.ID).Step(p.Name); {
 	case step == nil:
 	case step.Children:
 		p.existing = step
@@ -104,7 +104,7 @@ func (p *parentStep) checkStep(f *family, planned int) *domain.Rejection {
 		return badRequest("a child of job %d would be deeper than queue_flow_depth_max (%d)", p.ID, bounds.QueueFlowDepthMax)
 	}
 	p.stored = rows.ParentOf(p.StepRef)
-	return checkNewStep(f, p.job, p.Name, planned)
+	return f.checkNewStep(p.job, p.Name, planned)
 }
 
 // adopt makes a job a child, after check. The first one pays for the step.
@@ -115,14 +115,14 @@ func (p *parentStep) adopt(f *family, j *Job, first bool) {
 	j.options.SetExtras(x)
 	j.stepCharge += flow.UnitCharge
 	if first {
-		j.stepCharge += f.flows.Node(p.ID).Charge(p.Name)
+		j.stepCharge += f.Flows.Node(p.ID).Charge(p.Name)
 	}
 }
 
 // write adds the step to the batch that has its jobs.
 func (p *parentStep) write(f *family, batch *store.Batch, jobs []rows.StepJob) *flow.Step {
 	p.noteSend()
-	step := f.flows.SetJobs(batch, p.job, p.Name, jobs, true, p.allowFailure)
+	step := f.Flows.SetJobs(batch, p.job, p.Name, jobs, true, p.allowFailure)
 	step.Digest = p.send.Digest
 	return step
 }
@@ -148,7 +148,7 @@ func (p *parentStep) receipt(jobs int) rows.Receipt {
 
 // checkChildren is checkSend for the jobs of a step, which may be none. A repetition needs no room, so that
 // a handler which runs again can finish in a full queue or store.
-func checkChildren(f *family, r pattern.Route, jobs []Job, p *parentStep) *domain.Rejection {
+func (f *family) checkChildren(r pattern.Route, jobs []Job, p *parentStep) *domain.Rejection {
 	if rejection := p.check(f, 0); rejection != nil {
 		return rejection
 	}
@@ -159,28 +159,28 @@ func checkChildren(f *family, r pattern.Route, jobs []Job, p *parentStep) *domai
 		return p.checkRepetition()
 	}
 	if len(jobs) == 0 {
-		return checkStepRoom(f, p.job, p.Name, 0)
+		return f.checkStepRoom(p.job, p.Name, 0)
 	}
 	for i := range jobs {
 		p.adopt(f, &jobs[i], i == 0)
 	}
-	return cmp.Or(p.noStorage, checkSend(f, r, jobs, dedup.Verdict{}))
+	return cmp.Or(p.noStorage, f.checkSend(r, jobs, dedup.Verdict{}))
 }
 
 // sendChildren stores jobs together with their step, and replies once that is durable.
-func sendChildren(
-	f *family, s peer.Session, call peer.Call, r pattern.Route, jobs []Job, files []store.Files, p *parentStep,
+func (f *family) sendChildren(
+	s peer.Session, call peer.Call, r pattern.Route, jobs []Job, files []store.Files, p *parentStep,
 	within time.Duration,
 ) {
-	if rejection := checkChildren(f, r, jobs, p); rejection != nil {
-		whenDurable(f, s, call, p.job != nil && p.job.Erased(), func(call peer.Call) {
+	if rejection := f.checkChildren(r, jobs, p); rejection != nil {
+		f.whenDurable(s, call, p.job != nil && p.job.Erased(), func(call peer.Call) {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		})
 		return
 	}
 	if p.existing != nil {
 		p.noteSend()
-		answerResend(f, f.Hold(s, call), p.receipt(len(jobs)), within)
+		f.answerResend(f.Hold(s, call), p.receipt(len(jobs)), within)
 		return
 	}
 	hold, ok := f.HoldFiles(s, call, files...)
@@ -188,21 +188,21 @@ func sendChildren(
 		return
 	}
 	defer hold.Release()
-	skipOccurrence(f, p.job)
+	f.skipOccurrence(p.job)
 	var children sent
 	batch, named := make(store.Batch, 0, 2*len(jobs)+1), make([]rows.StepJob, len(jobs))
 	if len(jobs) > 0 {
-		children = writeSend(f, &batch, r, jobs, dedup.Use{})
+		children = f.writeSend(&batch, r, jobs, dedup.Use{})
 	}
 	for i := range named {
 		named[i] = rows.StepJob{Path: r.Path(), ID: children.FirstID + uint64(i)}
 	}
-	step, w, request := p.write(f, &batch, named), f.workers.Worker(s), f.Hold(s, call)
+	step, w, request := p.write(f, &batch, named), f.Matcher.Worker(s), f.Hold(s, call)
 	w.BeginSend(children.last)
 	f.Submit(batch, within, func() {
 		answerSend(request, children.Receipt, false)
 		children.publish(f)
-		f.flows.Publish(step)
+		f.Flows.Publish(step)
 		f.announce()
 		w.EndSend(children.last)
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -22,7 +23,7 @@ const choreSlicesMax = 4
 
 // hasChores reports whether a slice can start. Until all rows are loaded, the chores are not true.
 func (f *family) hasChores() bool {
-	return f.flows.HasChores() && !f.loading && f.choreSlices < choreSlicesMax
+	return f.Flows.HasChores() && !f.loading && f.choreSlices < choreSlicesMax
 }
 
 // chores are those of one slice, which share a batch.
@@ -32,10 +33,10 @@ type chores struct {
 }
 
 // doChores submits a slice. Nobody waits for deleted rows, so they alone cause no fsync.
-func doChores(f *family) {
+func (f *family) doChores() {
 	c := &chores{settlements: settlements{noRoom: f.Store.Recheck(store.Adding) != ""}}
-	for room := bounds.StorageSliceMax; room > 0 && f.flows.HasChores(); room-- {
-		chore, n, step := f.flows.TakeChore()
+	for room := bounds.StorageSliceMax; room > 0 && f.Flows.HasChores(); room-- {
+		chore, n, step := f.Flows.TakeChore()
 		c.add(f, chore, n, step)
 		if step != nil {
 			room -= len(step.Jobs())
@@ -65,15 +66,15 @@ func (c *chores) add(f *family, chore flow.Chore, n *flow.Node, step *flow.Step)
 			c.revived = append(c.revived, n.Job)
 		}
 	case flow.CloseAfter:
-		c.steps = append(c.steps, f.flows.Close(&c.batch, step))
+		c.steps = append(c.steps, f.Flows.Close(&c.batch, step))
 	case flow.DeleteStep:
 		if step.Children && !n.HasOutcome() {
 			c.cancelChildren(f, step)
 		}
-		f.flows.DeleteStep(&c.batch, step)
-		stopSparing(f, step)
+		f.Flows.DeleteStep(&c.batch, step)
+		f.stopSparing(step)
 	case flow.DeleteOutcome:
-		f.flows.DeleteOutcome(&c.batch, n)
+		f.Flows.DeleteOutcome(&c.batch, n)
 	}
 }
 
@@ -82,7 +83,7 @@ func (c *chores) cancelChildren(f *family, step *flow.Step) {
 	for _, child := range step.Jobs() {
 		if j := child.Job; j != nil && !j.Erased() {
 			e := ending{state: wire.QueueJobStateCancelled, forget: j.State() == backlog.Dead}
-			c.removed = append(c.removed, remove(f, &c.batch, j, e))
+			c.removed = append(c.removed, f.remove(&c.batch, j, e))
 		}
 	}
 }
@@ -95,15 +96,15 @@ func (c *chores) publish(f *family) {
 		}
 	}
 	holders.push(f)
-	publishRevivals(f, c.revived)
+	f.publishRevivals(c.revived)
 	c.settlements.publish(f)
 }
 
 // publishRevivals requeues dead letters, whose batch is durable. The step ends with announce.
-func publishRevivals(f *family, jobs []*backlog.Job) {
+func (f *family) publishRevivals(jobs []*backlog.Job) {
 	for _, j := range jobs {
-		f.jobs.Revive(j)
-		f.flows.Observe(j)
+		f.Jobs.Revive(j)
+		f.Flows.Observe(j)
 	}
 }
 
@@ -114,7 +115,7 @@ func whyBroken(step *flow.Step) string {
 		what = "was cancelled"
 	}
 	const ellipsis = "…"
-	head, tail := fmt.Sprintf("step %q: job %s", step.Name, routeText(culprit.Path())), fmt.Sprintf("#%d %s", culprit.ID, what)
+	head, tail := fmt.Sprintf("step %q: job %s", step.Name, rows.RouteText(culprit.Path())), fmt.Sprintf("#%d %s", culprit.ID, what)
 	if room := bounds.QueueReasonBytesMax - len(tail); len(head) > room {
 		head = strings.ToValidUTF8(head[:room-len(ellipsis)], "") + ellipsis
 	}
@@ -122,25 +123,25 @@ func whyBroken(step *flow.Step) string {
 }
 
 // staysDead reports whether a dead letter would die of its step again at once.
-func staysDead(f *family, j *backlog.Job) bool {
-	return j.Extras().DeadOfStep && f.flows.Node(j.ID).Step(j.Awaits()).Broken()
+func (f *family) staysDead(j *backlog.Job) bool {
+	return j.Extras().DeadOfStep && f.Flows.Node(j.ID).Step(j.Awaits()).Broken()
 }
 
 // spareForFlow reports whether a dead letter outlasts keep_dead, because only its retry can repair a step
 // . While steps are being loaded, it sets the timer again.
-func spareForFlow(f *family, j *backlog.Job) bool {
+func (f *family) spareForFlow(j *backlog.Job) bool {
 	if f.loading {
-		f.wheel.Set(j, f.Clock.Now().Add(100*time.Millisecond))
+		f.Wheel.Set(j, f.Clock.Now().Add(100*time.Millisecond))
 		return true
 	}
-	return slices.ContainsFunc(f.flows.Node(j.ID).NamedBy(), (*flow.Step).Broken)
+	return slices.ContainsFunc(f.Flows.Node(j.ID).NamedBy(), (*flow.Step).Broken)
 }
 
 // stopSparing applies keep_dead to the dead letters of a deleted step.
-func stopSparing(f *family, step *flow.Step) {
+func (f *family) stopSparing(step *flow.Step) {
 	for _, n := range step.Jobs() {
 		if n.Job != nil && n.Job.State() == backlog.Dead {
-			f.wheel.Set(n.Job, f.Clock.Now())
+			f.Wheel.Set(n.Job, f.Clock.Now())
 		}
 	}
 }

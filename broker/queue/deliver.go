@@ -44,7 +44,7 @@ func replyRoom(r *matching.Request) int {
 // size returns the bytes of the job in a reply. A TAKE leaves out a body that would not fit even as
 // the only delivery.
 func (x *reservation) size(r *matching.Request) (bytes int, withBody bool) {
-	d, route, body := x.details, len(x.job.Queue.Route.Text()), int(x.job.Size)
+	d, route, body := x.Details, len(x.Job.Queue.Route.Text()), int(x.Job.Size)
 	switch {
 	case r.Detailed():
 	case r.Routed():
@@ -96,7 +96,7 @@ var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 // expired and failed again elsewhere, while the disk was slow. Corrupt jobs become dead letters, so
 // that they do not block their queue. They fail the request if it gets no other, unless it settles:
 // an error would stop that worker (ST-13).
-func deliver(f *family, r *matching.Request, taken []reservation, waited time.Duration) {
+func (f *family) deliver(r *matching.Request, taken []reservation, waited time.Duration) {
 	d := deliveries.Get().(*delivery)
 	defer deliveries.Put(d)
 	var corrupt []reservation
@@ -104,17 +104,17 @@ func deliver(f *family, r *matching.Request, taken []reservation, waited time.Du
 		if added, err := d.add(f, r, &x); err != nil {
 			corrupt = append(corrupt, x)
 		} else if !added { // nobody will report an outcome
-			f.Do(func() { endStub(f, x.job, x.token) })
+			f.Do(func() { f.endStub(x.Job, x.token) })
 		}
 	}
 	if len(corrupt) > 0 {
-		endReservations(f, corrupt, func(j *backlog.Job) {
+		f.endReservations(corrupt, func(j *backlog.Job) {
 			if j.State() == backlog.Reserved {
 				f.attempts.end(j, outcome.Event{Kind: outcome.Corrupt})
 			}
 		})
 		if len(corrupt) == len(taken) && !r.Terms.Has(outcome.EndsWithSettle) {
-			f.ReplyCorrupt(r.Worker.Session, r.Call, corrupt[0].name()+", which became a dead letter,")
+			f.ReplyCorrupt(r.Worker.Session, r.Call, corrupt[0].Name()+", which became a dead letter,")
 			return
 		}
 	}
@@ -126,7 +126,7 @@ func deliver(f *family, r *matching.Request, taken []reservation, waited time.Du
 	}
 	d.value = domain.Append(d.value[:0], reply)
 	if !r.Worker.Session.Reply(r.Call, d.value) { // the jobs return
-		endReservations(f, taken, func(j *backlog.Job) {
+		f.endReservations(taken, func(j *backlog.Job) {
 			j.RefundRate()
 			f.attempts.lose(j, outcome.Released, backlog.Blameless)
 		})
@@ -137,11 +137,11 @@ func deliver(f *family, r *matching.Request, taken []reservation, waited time.Du
 }
 
 // endReservations takes the lock, and calls end for the jobs whose reservations still stand.
-func endReservations(f *family, reservations []reservation, end func(*backlog.Job)) {
+func (f *family) endReservations(reservations []reservation, end func(*backlog.Job)) {
 	f.Do(func() {
 		for _, x := range reservations {
 			if x.stands() {
-				end(x.job)
+				end(x.Job)
 			}
 		}
 		f.announce()
@@ -152,8 +152,8 @@ func (d *delivery) add(f *family, r *matching.Request, x *reservation) (added bo
 	if r.Detailed() {
 		return d.addDetailed(f, r, x)
 	}
-	j := x.job
-	value, found, err := x.body(f, x.ahead)
+	j := x.Job
+	value, found, err := x.Body(f.State(), x.ahead)
 	switch {
 	case !found:
 	case r.Routed():
@@ -166,26 +166,26 @@ func (d *delivery) add(f *family, r *matching.Request, x *reservation) (added bo
 }
 
 func (d *delivery) addDetailed(f *family, r *matching.Request, x *reservation) (added bool, err error) {
-	c, found, err := x.read(f, x.ahead)
-	if !found || len(c.reason) != x.details.LastErrorBytes() {
+	c, found, err := x.Read(f.State(), x.ahead)
+	if !found || len(c.Reason) != x.Details.LastErrorBytes() {
 		return false, err
 	}
 	item := wire.QueueDelivery{
-		ConcreteRoute: x.job.Queue.Route.Text(), HasConcreteRoute: r.Routed(), MessageID: x.job.ID, Token: x.token,
-		Attempt: min(x.details.Attempts, math.MaxUint32-1) + 1, SentAt: uint64(x.sentMs()),
-		Headers: c.headers, HasHeaders: len(c.headers) > 0, LastError: c.reason, HasLastError: c.reason != "",
+		ConcreteRoute: x.Job.Queue.Route.Text(), HasConcreteRoute: r.Routed(), MessageID: x.Job.ID, Token: x.token,
+		Attempt: min(x.Details.Attempts, math.MaxUint32-1) + 1, SentAt: uint64(x.SentMs()),
+		Headers: c.Headers, HasHeaders: len(c.Headers) > 0, LastError: c.Reason, HasLastError: c.Reason != "",
 		MaxAttempts: x.attemptLimit, HasMaxAttempts: x.attemptLimit > 0,
 		KeepFirst: x.keepFirst, HasKeepFirst: x.keepFirst,
 	}
-	if names := x.details.Extras(); r.ShowsNames {
+	if names := x.Details.Extras(); r.ShowsNames {
 		item.Group, item.HasGroup, item.Unique, item.HasUnique = names.Group, names.Group != "", names.Unique, names.Unique != ""
-		item.Priority, item.HasPriority = int32(x.details.Priority), x.details.Priority != 0
+		item.Priority, item.HasPriority = int32(x.Details.Priority), x.Details.Priority != 0
 	}
 	if _, withBody := x.size(r); withBody {
-		item.Body, item.HasBody = c.body, true
+		item.Body, item.HasBody = c.Body, true
 	}
-	if c.files.Any() {
-		d.detailed.Files, d.detailed.HasFiles = domain.ListFiles(d.detailed.Files, len(d.detailed.Deliveries), c.files), true
+	if c.Files.Any() {
+		d.detailed.Files, d.detailed.HasFiles = domain.ListFiles(d.detailed.Files, len(d.detailed.Deliveries), c.Files), true
 	}
 	d.detailed.Deliveries = append(d.detailed.Deliveries, item)
 	return true, nil

@@ -1,5 +1,5 @@
 // Package queue is the queue domain of the broker: durable jobs that are delivered at least once
-// (queue.md).
+// (queue.md). README.md in this folder explains its states and words.
 //
 // The packages under internal hold the state, and this one has the requests. A request that changes
 // something has three steps: check changes nothing, write cannot fail and fills a batch while the
@@ -11,14 +11,15 @@ package queue
 
 import (
 	"crypto/sha256"
-	"sync"
 	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
-	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
-	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/queue/internal/index"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
+	"github.com/fitzwire/fitz/broker/queue/internal/view"
 	"github.com/fitzwire/fitz/generated/go/kit"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -28,6 +29,8 @@ import (
 // Domain implements domain.Persistent and dispatch.QueueHandler.
 type Domain struct {
 	*domain.Durable[*family]
+	*view.View[*family] // which has the status, the metrics and the overview
+
 	// ResumeLimitsAll applies queue_resume_ms to sessions with the capability workers too.
 	// It is set before the first request.
 	ResumeLimitsAll bool
@@ -42,9 +45,9 @@ type Domain struct {
 
 	metrics  *metrics.Queue
 	started  clock.Instant
-	ids      ids
+	ids      index.IDs
 	draining atomic.Bool
-	bodies   cache
+	bodies   state.Cache
 	standby  func() *Mirror // of TakeOver
 }
 
@@ -55,61 +58,14 @@ func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
 		seed = sha256.Sum256(seed[:])
 		return &family{domain: d, secret: sha256.Sum256(append(seed[:], 0))}
 	})
+	d.View = view.New(d.Durable, m)
 	exportLabels(m)
 	return d
 }
 
-// ids issues the ids of jobs, in all families.
-type ids struct {
-	mu          sync.Mutex
-	last, limit uint64
-}
-
-// idBlock is how many ids one fsync sets aside. A start leaves out the rest of the block.
-const idBlock = 1 << 16
-
-// next returns the first of n consecutive ids that no crash brings back: the change that has them is done after
-// the fsync of their block. After a restore they begin above the ids that were issued since the backup (ST-31).
-func (x *ids) next(s *store.Store, n int) uint64 {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	floor := s.CounterFloor()
-	first := max(x.last, floor) + 1
-	x.last = first + uint64(n) - 1
-	x.cover(s, max(x.limit, floor))
-	return first
-}
-
-// cover submits the block that follows an id, if the last id is beyond the limit. The lock is held.
-func (x *ids) cover(s *store.Store, after uint64) {
-	if x.last > x.limit {
-		x.limit = after + idBlock
-		var batch store.Batch
-		batch.Set(store.QueueIDs.Key(1, "", nil), store.AppendNumbers(nil, x.limit))
-		s.Submit(store.Change{Batch: batch})
-	}
-}
-
-// highest returns an id that no present job exceeds, and every later one does.
-func (x *ids) highest() uint64 {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.last
-}
-
-// issued reports whether a stored row can have an id.
-func (x *ids) issued(id uint64) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return id <= x.limit
-}
-
 // RaiseIDs makes later ids exceed a floor, also after a crash that keeps any later change. It does not fail.
 func (d *Domain) RaiseIDs(floor uint64) error {
-	d.ids.mu.Lock()
-	defer d.ids.mu.Unlock()
-	d.ids.last = max(d.ids.last, floor)
-	d.ids.cover(d.Store, d.ids.last)
+	d.ids.Raise(d.Store, floor)
 	return nil
 }
 
@@ -135,9 +91,9 @@ func (d *Domain) DrainFamily(number uint32) {
 // HoldGroups withholds exclusive jobs until an instant, when the handlers that an earlier lifetime
 // has started are cancelled. It is called after Load and before the first request.
 func (d *Domain) HoldGroups(until clock.Instant) {
-	for _, f := range familiesWhere(d, nil) {
+	for _, f := range d.families() {
 		f.Do(func() {
-			for _, q := range f.jobs.Queues().All {
+			for _, q := range f.Jobs.Queues().All {
 				q.Withhold(until)
 			}
 		})
@@ -147,35 +103,35 @@ func (d *Domain) HoldGroups(until clock.Instant) {
 // NeedsHold reports whether the next lifetime must call HoldGroups, because an exclusive job may be
 // running that the store does not know of. It is called when all sessions have ended.
 func (d *Domain) NeedsHold() (needed bool) {
-	for _, f := range familiesWhere(d, nil) {
-		eachQueue(d, f.Number, func(q *backlog.Queue) { needed = needed || q.NeedsHold() })
+	for _, f := range d.families() {
+		f.Do(func() {
+			for _, q := range f.Jobs.Queues().All {
+				needed = needed || q.NeedsHold()
+			}
+		})
 	}
 	return needed
 }
 
-// familiesWhere returns the families that exist now and pass a test, unless that is nil, in
-// ascending order. The caller takes their locks itself.
-func familiesWhere(d *Domain, test func(*backlog.Totals) bool) (found []*family) {
+// exportLabels creates the labelled counters at 0, so that a rate shows their first event.
+func exportLabels(m *metrics.Queue) {
+	for _, label := range settlementLabels {
+		m.SettledTotal.WithLabelValues(label)
+	}
+	for _, label := range []string{
+		outcome.DeadOfAttempts, outcome.DeadOfRejection, outcome.DeadOfExpiry, outcome.DeadOfCorruption, outcome.DeadOfUnconfirmed,
+		outcome.DeadOfUndecodable, outcome.DeadOfOperator, outcome.DeadOfStep, outcome.DeadOfStorage,
+	} {
+		m.DeadLettersTotal.WithLabelValues(label)
+	}
+	m.UniqueTotal.WithLabelValues(uniqueDuplicate)
+	m.UniqueTotal.WithLabelValues(uniqueReplaced)
+}
+
+// families returns the families that exist now, in ascending order. The caller takes their locks itself.
+func (d *Domain) families() (all []*family) {
 	for _, b := range d.All {
-		if test == nil || test(b.Family.jobs.Totals()) {
-			found = append(found, b.Family)
-		}
+		all = append(all, b.Family)
 	}
-	return found
-}
-
-// eachQueue calls visit for the queues of a family, and releases the lock between slices of them.
-func eachQueue(d *Domain, number uint32, visit func(*backlog.Queue)) {
-	visitQueues(d, number, func(_ *family, q *backlog.Queue) int {
-		visit(q)
-		return 0
-	})
-}
-
-// visitQueues is eachQueue for a visit that walks workers, as in backlog.Backlog.Slice.
-func visitQueues(d *Domain, number uint32, visit func(*family, *backlog.Queue) (workers int)) {
-	for from, more := "", true; more; {
-		more = false
-		d.Look(number, func(f *family) { from, more = f.jobs.Slice(from, func(q *backlog.Queue) int { return visit(f, q) }) })
-	}
+	return all
 }

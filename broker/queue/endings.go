@@ -7,7 +7,6 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
-	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -16,24 +15,16 @@ import (
 
 // noteEnding remembers how a job that is being removed has ended. A dead letter that is
 // dropped had ended before.
-func noteEnding(f *family, j *backlog.Job, e *ending, stored bool) {
+func (f *family) noteEnding(j *backlog.Job, e *ending, stored bool) {
 	if e.forget && j.State() == backlog.Dead {
 		return
 	}
 	x := j.Extras()
-	f.endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
+	f.Endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
 		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
 		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
 		Fields: x.StoredRecord(),
 	}, x.Group, x.Unique, e.result)
-}
-
-// recentEnding returns the record of a job that has just ended, or nil. Its write may not be durable.
-func recentEnding(f *family, path string, id uint64) *rows.Record {
-	if e := f.endings.Find(path, id); e != nil {
-		return f.endings.Record(id, e)
-	}
-	return nil
 }
 
 // recalls are the ids of cancelled jobs, by their holders.
@@ -46,7 +37,7 @@ func (r recalls) add(j *backlog.Job) { r[j.Holder()] = append(r[j.Holder()], j.I
 // next KEEP.
 func (r recalls) push(f *family) {
 	for holder, ids := range r {
-		if w := f.workers.Workers()[holder]; w != nil && w.Session.Wants(wire.CapJobEndings) {
+		if w := f.Matcher.Workers()[holder]; w != nil && w.Session.Wants(wire.CapJobEndings) {
 			w.Session.Relay(wire.TypeQueueRecall, domain.Encode(&wire.QueueRecall{MessageIds: ids}))
 		}
 	}
@@ -54,13 +45,13 @@ func (r recalls) push(f *family) {
 
 // completeLate notes a handler's success for a job that has left its queue, in case the job was
 // cancelled. It copies the result, and reports whether a record may change.
-func completeLate(f *family, c history.LateCompletion) (amends bool) {
-	amends = f.records.Count(c.Path) > 0
-	if e := f.endings.Find(c.Path, c.ID); e != nil {
+func (f *family) completeLate(c history.LateCompletion) (amends bool) {
+	amends = f.Records.Count(c.Path) > 0
+	if e := f.Endings.Find(c.Path, c.ID); e != nil {
 		if e.SentMs != c.SentMs || e.State != wire.QueueJobStateCancelled {
 			return f.sweeper.Amending(c.ID) // by the request that this one repeats
 		}
-		f.endings.Amend(e, &c)
+		f.Endings.Amend(e, &c)
 		amends = e.Stored
 	}
 	c.OldFormat = !f.domain.Stores(wire.CapJobEndings)
@@ -74,8 +65,8 @@ func completeLate(f *family, c history.LateCompletion) (amends bool) {
 
 // completeLateByToken is completeLate for a COMPLETE, which names a reservation instead of the time
 // of sending.
-func completeLateByToken(f *family, path string, id, token uint64) {
-	if e := f.endings.Find(path, id); e != nil && e.Token == token && token != 0 {
-		completeLate(f, history.LateCompletion{Path: path, ID: id, SentMs: e.SentMs})
+func (f *family) completeLateByToken(path string, id, token uint64) {
+	if e := f.Endings.Find(path, id); e != nil && e.Token == token && token != 0 {
+		f.completeLate(history.LateCompletion{Path: path, ID: id, SentMs: e.SentMs})
 	}
 }

@@ -31,7 +31,7 @@ func field(part any, steps ...any) reflect.Value {
 // LooksAtParked returns how many entries of the index of parked requests were looked at.
 func (d *Domain) LooksAtParked() (n uint64) {
 	for _, b := range d.All {
-		for _, index := range field(b.Family.workers, "index").Interface().([domain.Payloads]*subscription.Index[*matching.Request]) {
+		for _, index := range field(b.Family.Matcher, "index").Interface().([domain.Payloads]*subscription.Index[*matching.Request]) {
 			n += index.Work().Examined
 		}
 	}
@@ -42,7 +42,7 @@ func (d *Domain) LooksAtParked() (n uint64) {
 func (d *Domain) Clients() (n int) {
 	for _, b := range d.All {
 		f := b.Family
-		n += max(len(f.workers.Workers()), field(f.jobs, "holders").Len(), len(f.waiters.bySession))
+		n += max(len(f.Matcher.Workers()), field(f.Jobs, "holders").Len(), len(f.waiters.bySession))
 	}
 	return n
 }

@@ -12,25 +12,22 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
+	"github.com/fitzwire/fitz/broker/queue/internal/index"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
-	"github.com/fitzwire/fitz/broker/queue/internal/outbox"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
+	"github.com/fitzwire/fitz/broker/queue/internal/view"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// family joins the parts of one family's queues. It belongs to the lock of its mailbox.
+// family adds what only requests need to the parts of one family's queues. It belongs to the lock of its mailbox.
 type family struct {
-	domain.Base
-	index
+	state.Family
 	domain   *Domain
-	workers  *matching.Matcher
 	sweeper  *history.Sweeper
-	stored   history.Reader
-	endings  history.Endings
-	outbox   *outbox.Outbox
 	attempts attempts
 	waiters  waiters
 
@@ -47,23 +44,23 @@ type family struct {
 
 // Init is part of domain.Initialized.
 func (f *family) Init() {
-	f.attempts.family, f.stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
-	f.steering = map[uint64]int{}
+	f.attempts.family, f.Stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
+	f.steering, f.Bodies = map[uint64]int{}, &f.domain.bodies
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
-	f.workers = matching.New(matching.Env{
+	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
 		ReplyError: f.ReplyError, Abandon: f.attempts.abandon, Announce: f.announce,
-		Deliver:  func(r *matching.Request, q *backlog.Queue, waited time.Duration) bool { return grant(f, r, q, waited) },
-		Stranded: func(q *backlog.Queue, p domain.Payload) { logStranded(f, q, p) },
+		Deliver:  func(r *matching.Request, q *backlog.Queue, waited time.Duration) bool { return f.grant(r, q, waited) },
+		Stranded: func(q *backlog.Queue, p domain.Payload) { view.LogStranded(f.State(), q, p) },
 	})
-	f.install(newIndex(f.Number, f.Limits, f.Clock, &f.domain.ids))
+	f.install(index.New(f.Number, f.Limits, f.Clock, &f.domain.ids))
 }
 
 // install gives an index to a family that has had no request.
-func (f *family) install(x index) {
-	f.index, f.sweeper = x, history.NewSweeper(&f.Base, x.records, x.wheel, f.domain.metrics)
-	f.workers.Use(x.jobs, x.wheel)
-	f.outbox = newOutbox(f)
+func (f *family) install(x index.Index) {
+	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
+	f.Matcher.Use(x.Jobs, x.Wheel)
+	f.Outbox = f.newOutbox()
 }
 
 func (f *family) drains() bool { return f.draining || f.domain.draining.Load() }
@@ -77,11 +74,11 @@ func (f *family) token() uint64 {
 // announce ends a step that may have made jobs ready: parked requests are served, and what they leave
 // is notified.
 func (f *family) announce() {
-	if !f.jobs.HasReadied() {
+	if !f.Jobs.HasReadied() {
 		return
 	}
-	f.jobs.TakeReadied(func(q *backlog.Queue) {
-		f.workers.Serve(q)
+	f.Jobs.TakeReadied(func(q *backlog.Queue) {
+		f.Matcher.Serve(q)
 		if n := q.Shown(); n[backlog.Ready] > 0 && q.Open() {
 			f.Notify(q.Route, func() domain.Message {
 				return &wire.QueueNotify{
@@ -91,15 +88,15 @@ func (f *family) announce() {
 			})
 		}
 	})
-	f.workers.WatchLanes()
+	f.Matcher.WatchLanes()
 }
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	if f.workers.Busy() || f.jobs.HasReadied() || f.jobs.HasDeferred() || f.hasChores() {
+	if f.Matcher.Busy() || f.Jobs.HasReadied() || f.Jobs.HasDeferred() || f.hasChores() {
 		return 0
 	}
-	return min(f.Base.Due(), f.wheel.Next())
+	return min(f.Base.Due(), f.Wheel.Next())
 }
 
 // Serve is part of domain.DurableFamily. Every operation begins with it. While the family is
@@ -108,28 +105,28 @@ func (f *family) Serve(now clock.Instant) {
 	if f.Due() > now || f.Paused() {
 		return
 	}
-	for x := range f.wheel.Expired(now, bounds.StorageSliceMax) {
+	for x := range f.Wheel.Expired(now, bounds.StorageSliceMax) {
 		switch x := x.(type) {
 		case *backlog.Job:
 			f.attempts.expire(x)
 		case *backlog.Queue:
-			if !f.workers.Awaits(x.Route.Path()) {
-				f.jobs.DropIfIdle(x)
+			if !f.Matcher.Awaits(x.Route.Path()) {
+				f.Jobs.DropIfIdle(x)
 			}
 		case *dedup.Key:
-			submitBuffered(f, f.idempotency.Expire(x))
+			f.submitBuffered(f.Idempotency.Expire(x))
 		default:
 			x.(timer.Task).Expire()
 		}
 	}
 	if f.hasChores() {
-		doChores(f)
+		f.doChores()
 	}
-	if f.jobs.HasDeferred() {
-		submitBuffered(f, throttleRows(f, f.jobs.SaveDeferred))
+	if f.Jobs.HasDeferred() {
+		f.submitBuffered(f.throttleRows(f.Jobs.SaveDeferred))
 	}
 	f.announce()
-	f.workers.Attend()
+	f.Matcher.Attend()
 }
 
 // Drop is part of domain.DurableFamily.
@@ -137,14 +134,14 @@ func (f *family) Drop(session uint64) {
 	for len(f.waiters.bySession[session]) > 0 {
 		f.waiters.bySession[session][0].drop()
 	}
-	if w := f.workers.Workers()[session]; w != nil {
+	if w := f.Matcher.Workers()[session]; w != nil {
 		w.End()
 	}
 }
 
 // present returns a job, or answers 4003 if it is unknown or is being removed.
 func (f *family) present(s peer.Session, call peer.Call, r pattern.Route, id uint64) *backlog.Job {
-	j := f.jobs.Find(r, id)
+	j := f.Jobs.Find(r, id)
 	if j == nil || j.Erased() {
 		f.notFound(s, call, j != nil)
 		return nil
@@ -163,13 +160,13 @@ func (f *family) notFound(s peer.Session, call peer.Call, beingRemoved bool) {
 
 // notWaiting answers 4013. If steering may be the cause, it waits until that is durable (ST-04).
 func (f *family) notWaiting(s peer.Session, call peer.Call, j *backlog.Job, text string) {
-	whenDurable(f, s, call, j.Steered(), func(call peer.Call) {
+	f.whenDurable(s, call, j.Steered(), func(call peer.Call) {
 		f.ReplyError(s, call, wire.CodeQueueMessageNotWaiting, text)
 	})
 }
 
 // submitBuffered submits a batch that nobody waits for, and that a crash may forget.
-func submitBuffered(f *family, batch store.Batch) {
+func (f *family) submitBuffered(batch store.Batch) {
 	if len(batch) > 0 {
 		f.Store.Submit(store.Change{Batch: batch, Within: store.Buffered})
 	}

@@ -27,8 +27,8 @@ func failedForGood(j *backlog.Job, reason string) bool {
 
 // mayComplete reports whether a token can complete a job. A delivery that was suspended has not done its
 // remaining steps, and only of the latest delivery is that known.
-func mayComplete(f *family, j *backlog.Job, token uint64) bool {
-	steps := f.flows.Node(j.ID).Steps()
+func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
+	steps := f.Flows.Node(j.ID).Steps()
 	if len(steps) == 0 || len(steps) == 1 && steps[0].HasJobs() && !steps[0].Children { // after suspends no delivery
 		return true
 	}
@@ -37,7 +37,7 @@ func mayComplete(f *family, j *backlog.Job, token uint64) bool {
 
 // hasBegunFlow reports whether replacing the job would abandon a flow that is partly done.
 func (f *family) hasBegunFlow(j *backlog.Job) bool {
-	return len(f.flows.Node(j.ID).Steps()) > 0 || j.Run().Stepping
+	return len(f.Flows.Node(j.ID).Steps()) > 0 || j.Run().Stepping
 }
 
 // noteOccurrence follows the send of a schedule's job, which may be the successor of a running one.
@@ -49,13 +49,13 @@ func noteOccurrence(occurrence *backlog.Job) {
 
 // skipOccurrence precedes a step of a job, and cancels such a successor. It would have been skipped had it
 // come a moment later, and would otherwise end the flow at its first wait (H-21).
-func skipOccurrence(f *family, j *backlog.Job) {
+func (f *family) skipOccurrence(j *backlog.Job) {
 	if !j.HasSuccessor() {
 		return
 	}
 	if next, found := j.Queue.Jobs().Get(j.Run().Occurrence); found && !next.Erased() {
 		c := &settlements{}
-		c.removed = append(c.removed, remove(f, &c.batch, next, ending{state: wire.QueueJobStateCancelled}))
+		c.removed = append(c.removed, f.remove(&c.batch, next, ending{state: wire.QueueJobStateCancelled}))
 		c.submit(f)
 	}
 }

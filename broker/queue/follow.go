@@ -23,21 +23,21 @@ import (
 func (d *Domain) Get(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueGetRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		get(f, s, call, r.Clone(), req.MessageID, nil)
+		f.get(s, call, r.Clone(), req.MessageID, nil)
 	})
 }
 
 // get answers after the writes that the job waits for, which may be the session's own (ST-04). Without
 // a record it answers with recent, unless that is nil.
-func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64, recent *rows.Record) {
-	j := f.jobs.Find(r, id)
+func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64, recent *rows.Record) {
+	j := f.Jobs.Find(r, id)
 	removed := j == nil || j.Erased()
 	answer := func(call peer.Call) {
-		whole, err := lookUp(f, r, id, removed)
+		whole, err := f.LookUp(r, id, removed)
 		if recent != nil && err == nil && whole.State == wire.QueueJobStateUnknown {
-			whole, err = f.stored.WithLastError(recent)
+			whole, err = f.Stored.WithLastError(recent)
 		}
-		answerRecord(f, s, call, whole, err)
+		f.answerRecord(s, call, whole, err)
 	}
 	switch {
 	case f.sweeper.Amending(id):
@@ -54,23 +54,8 @@ func get(f *family, s peer.Session, call peer.Call, r pattern.Route, id uint64, 
 	}
 }
 
-// lookUp returns the record of a job, without the lock. With removed, it is only in the store,
-// although a stub may be left.
-func lookUp(f *family, r pattern.Route, id uint64, removed bool) (whole wire.QueueJobRecord, err error) {
-	var found *rows.Record
-	f.Do(func() {
-		if j := f.jobs.Find(r, id); j != nil && !removed {
-			found = recordOf(f, j)
-		}
-	})
-	if found == nil {
-		return f.stored.Get(r.Path(), id)
-	}
-	return f.stored.WithLastError(found)
-}
-
 // answerRecord replies to a GET or a WAIT, whose replies have the same layout.
-func answerRecord(f *family, s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
+func (f *family) answerRecord(s peer.Session, call peer.Call, r wire.QueueJobRecord, err error) {
 	if err != nil {
 		f.ReplyCorrupt(s, call, fmt.Sprintf("the record of message %d", r.ID))
 		return
@@ -84,13 +69,13 @@ func answerRecord(f *family, s peer.Session, call peer.Call, r wire.QueueJobReco
 func (d *Domain) Wait(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueWaitRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		switch j := f.jobs.Find(r, req.MessageID); {
+		switch j := f.Jobs.Find(r, req.MessageID); {
 		case d.predatesData(req.KnownFor, now):
-			answerRecord(f, s, call, wire.QueueJobRecord{ID: req.MessageID}, nil)
+			f.answerRecord(s, call, wire.QueueJobRecord{ID: req.MessageID}, nil)
 		case j == nil || j.Erased():
-			get(f, s, call, r.Clone(), req.MessageID, recentEnding(f, r.Path(), req.MessageID))
+			f.get(s, call, r.Clone(), req.MessageID, f.RecentEnding(r.Path(), req.MessageID))
 		case j.State() == backlog.Dead && !j.Reviving() || req.Wait == 0:
-			get(f, s, call, r.Clone(), req.MessageID, nil)
+			f.get(s, call, r.Clone(), req.MessageID, nil)
 		case int64(len(f.waiters.bySession[s.Number()])) >= f.Limits.QueueJobWaitsPerSessionMax:
 			f.ReplyError(s, call, wire.CodeQueueFull, "queue_job_waits_per_session_max is reached")
 		default:
@@ -127,7 +112,7 @@ func (x *waiters) add(w *waiter, until clock.Instant) {
 	}
 	w.all, w.place = x, x.byJob[w.job].PushBack(w)
 	x.bySession[w.session.Number()] = append(x.bySession[w.session.Number()], w)
-	x.family.wheel.Set(w, until)
+	x.family.Wheel.Set(w, until)
 }
 
 // await reports whether any of them waits for a job.
@@ -162,7 +147,7 @@ func (w *waiter) drop() {
 	if len(x.bySession[session]) == 0 {
 		delete(x.bySession, session)
 	}
-	x.family.wheel.Remove(w)
+	x.family.Wheel.Remove(w)
 }
 
 // answer reads and replies on a goroutine of the waiter's session.
@@ -170,8 +155,8 @@ func (w *waiter) answer(r *rows.Record) {
 	w.drop()
 	f := w.all.family
 	reply := func() {
-		whole, err := f.stored.WithLastError(r)
-		answerRecord(f, w.session, w.call, whole, err)
+		whole, err := f.Stored.WithLastError(r)
+		f.answerRecord(w.session, w.call, whole, err)
 	}
 	f.Then(func() { w.session.Resume(reply) })
 }
@@ -181,8 +166,8 @@ func (w *waiter) Expire() {
 	f, j := w.all.family, w.job
 	if j.Burying() { // its last error is being replaced, so the answer waits for the fsync
 		w.drop()
-		get(f, w.session, w.call, j.Queue.Route, j.ID, nil)
+		f.get(w.session, w.call, j.Queue.Route, j.ID, nil)
 		return
 	}
-	w.answer(recordOf(f, j))
+	w.answer(f.RecordOf(j))
 }

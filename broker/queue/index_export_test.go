@@ -15,17 +15,17 @@ import (
 // jobs, and a standby behind those that it had then.
 func (d *Domain) Index() (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
-	add("ids: %d %d", d.ids.last, d.ids.limit)
+	add("ids: %d %d", field(&d.ids, "last").Uint(), field(&d.ids, "limit").Uint())
 	for number, b := range d.All {
 		f := b.Family
-		totals, masks := f.jobs.Totals(), field(f.jobs, "wildcards").Len()
-		if f.indexBytes() == 0 && f.wheel.Len()+masks+f.jobs.Queues().Len() == 0 {
+		totals, masks := f.Jobs.Totals(), field(f.Jobs, "wildcards").Len()
+		if f.IndexBytes() == 0 && f.Wheel.Len()+masks+f.Jobs.Queues().Len() == 0 {
 			continue
 		}
 		add("family: %d %v, %d bytes, %d kept, %d timed, %d masks",
-			number, totals.Jobs[:backlog.Gone], f.indexBytes(), totals.Kept, f.wheel.Len(), masks)
-		for path, q := range f.jobs.Queues().All {
-			add("queue: %s %t %v, %d bytes, dead %v", path, field(q, "backlog").Interface() == f.jobs,
+			number, totals.Jobs[:backlog.Gone], f.IndexBytes(), totals.Kept, f.Wheel.Len(), masks)
+		for path, q := range f.Jobs.Queues().All {
+			add("queue: %s %t %v, %d bytes, dead %v", path, field(q, "backlog").Interface() == f.Jobs,
 				q.Stats().Jobs[:backlog.Gone], q.Stats().Bytes, q.DeadLetters().Keys())
 			add("policy: %+v", *q.Policy())
 			lines = append(lines, describeLimiters(q)...)
@@ -38,10 +38,10 @@ func (d *Domain) Index() (lines []string) {
 				lines = append(lines, d.describeJob(j))
 			}
 		}
-		add("long keys: %v %v", field(f.idempotency, "long"), field(f.idempotency, "longBytes"))
-		add("records: %d, paused: %d", f.records.Len(), totals.Paused)
+		add("long keys: %v %v", field(f.Idempotency, "long"), field(f.Idempotency, "longBytes"))
+		add("records: %d, paused: %d", f.Records.Len(), totals.Paused)
 		var keys []string
-		for _, value := range field(f.idempotency, "byName").Seq2() {
+		for _, value := range field(f.Idempotency, "byName").Seq2() {
 			k := value.Interface().(*dedup.Key)
 			keys = append(keys, fmt.Sprintln("key:", field(k, "fullName"), field(k, "sequence"), field(k, "firstID"),
 				field(k, "lifetimeSecs"), max(k.At, d.Clock.Now()), k.Links().Filed()))
@@ -71,7 +71,7 @@ func (d *Domain) describeJob(j *backlog.Job) string {
 		at = fmt.Sprint(j.At)
 	}
 	if j.State() != backlog.Dead && j.State() != backlog.Reserved && details.HoldMs > 0 && details.Position >= j.ID &&
-		details.Position <= d.ids.limit && details.ReadyMs <= d.Clock.Wall().UnixMilli() {
+		details.Position <= field(&d.ids, "limit").Uint() && details.ReadyMs <= d.Clock.Wall().UnixMilli() {
 		details.Position = 1
 	}
 	details.SetExtras(rows.Extras{})

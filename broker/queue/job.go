@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -57,7 +56,7 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	case e.HasRunAt && d.DelayMs > 0:
 		return Job{}, errors.New("run_at cannot be combined with a delay")
 	}
-	if err := cmp.Or(CheckReplace(e.Replace, e.Unique), checkHeaders(e.Headers)); err != nil {
+	if err := cmp.Or(CheckReplace(e.Replace, e.Unique), rows.CheckHeaders(e.Headers)); err != nil {
 		return Job{}, err
 	}
 	return Job{
@@ -122,22 +121,6 @@ func (j *Job) attach(r pattern.Route, files store.Files) (problem string) {
 	j.files = files
 	j.options.NoteFiles(files)
 	return domain.CheckItem(files, len(j.value)-int(j.options.HeaderBytes), bounds.QueueBodyMax-len(r.Text()))
-}
-
-// checkHeaders returns why a delivery could not carry the headers, or nil.
-func checkHeaders(headers []wire.QueueHeader) error {
-	if len(headers) > bounds.QueueHeadersMax || domain.HeaderBytes(headers) > bounds.QueueHeadersBytesMax {
-		return errors.New("the headers exceed queue_headers_max or queue_headers_bytes_max")
-	}
-	for _, h := range headers {
-		switch {
-		case len(h.Key) > bounds.QueueHeaderNameBytesMax:
-			return errors.New("a header name exceeds queue_header_name_bytes_max")
-		case !utf8.ValidString(h.Key) || !utf8.ValidString(h.Value):
-			return errors.New("a header is not valid UTF-8")
-		}
-	}
-	return domain.CheckHeaderNames(headers)
 }
 
 // withKeepResolved returns the job for a data format that cannot store a default of keep_finished. The

@@ -18,8 +18,8 @@ import (
 // Extend replaces the expiry of a reservation.
 func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueExtendRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		if j := reserved(f, s, call, r, req.MessageID, req.Token, now); j != nil {
-			f.jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
+		if j := f.reserved(s, call, r, req.MessageID, req.Token, now); j != nil {
+			f.Jobs.Extend(j, now.Add(rows.Seconds(req.Reservation)))
 			s.Reply(call, domain.Success)
 		}
 	})
@@ -27,9 +27,9 @@ func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wir
 
 // reserved returns the job that an EXTEND or COMPLETE names, or answers why there is none (queue.md
 // section 4, Q-21).
-func reserved(f *family, s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
+func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
 	f.Serve(now)
-	q := f.jobs.Queue(r.Path())
+	q := f.Jobs.Queue(r.Path())
 	switch j := q.Find(id); {
 	case q == nil:
 		f.ReplyError(s, call, wire.CodeQueueNotFound, wire.TextQueueNotFound)
@@ -48,7 +48,7 @@ func reserved(f *family, s peer.Session, call peer.Call, r pattern.Route, id, to
 }
 
 // held is reserved for KEEP and PROGRESS, which also accept a kept reservation from any session.
-func held(f *family, s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
+func (f *family) held(s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
 	f.Serve(now)
 	j := f.present(s, call, r, id)
 	if j != nil && !j.HeldBy(s.Number(), token, now) {
@@ -61,7 +61,7 @@ func held(f *family, s peer.Session, call peer.Call, r pattern.Route, id, token 
 // Progress notes how far the holder of a job has come.
 func (d *Domain) Progress(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueProgressRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route)+len(req.Progress), func(f *family, now clock.Instant) {
-		if j := held(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+		if j := f.held(s, call, r, req.MessageID, req.Token, now); j != nil {
 			j.SetProgress(string(req.Progress))
 			s.Reply(call, domain.Success)
 		}
@@ -78,18 +78,18 @@ func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		if f.drains() {
 			granted += domain.Ms(d.Limits.DrainGraceMs)
 		}
-		if j := held(f, s, call, r, req.MessageID, req.Token, now); j != nil {
-			keep(f, s, call, j, granted, now)
+		if j := f.held(s, call, r, req.MessageID, req.Token, now); j != nil {
+			f.keep(s, call, j, granted, now)
 		}
 	})
 }
 
 // keep replies once the store would hold the job for the granted time after a restart. So a renewal
 // writes nothing, and is not rejected because the store is behind.
-func keep(f *family, s peer.Session, call peer.Call, j *backlog.Job, granted time.Duration, now clock.Instant) {
+func (f *family) keep(s peer.Session, call peer.Call, j *backlog.Job, granted time.Duration, now clock.Instant) {
 	reply := domain.Encode(&wire.QueueKeepReply{Granted: uint64(granted.Milliseconds())})
 	if j.Kept() && granted.Milliseconds() <= j.HoldMs && f.keeping[j] == 0 {
-		renew(f, s, j, now.Add(granted))
+		f.renew(s, j, now.Add(granted))
 		s.Reply(call, reply)
 		return
 	}
@@ -97,7 +97,7 @@ func keep(f *family, s peer.Session, call peer.Call, j *backlog.Job, granted tim
 		f.ReplyError(s, call, wire.CodeQueueFull, reason)
 		return
 	}
-	renew(f, s, j, now.Add(granted))
+	f.renew(s, j, now.Add(granted))
 	var batch store.Batch
 	j.Keep(&batch, granted.Milliseconds())
 	request := f.Hold(s, call)
@@ -113,9 +113,9 @@ func keep(f *family, s peer.Session, call peer.Call, j *backlog.Job, granted tim
 
 // renew sets the expiry of a reservation, and moves it to the session that asks. A kept one never gets
 // shorter: if the reply is lost, the handler runs until the deadline of an earlier grant.
-func renew(f *family, s peer.Session, j *backlog.Job, until clock.Instant) {
+func (f *family) renew(s peer.Session, j *backlog.Job, until clock.Instant) {
 	if j.Holder() != s.Number() {
-		f.jobs.Transfer(j, f.workers.Worker(s).Session.Number(), termsOf(s, j.Settles()))
+		f.Jobs.Transfer(j, f.Matcher.Worker(s).Session.Number(), termsOf(s, j.Settles()))
 	}
 	if peer.IsShort(s) {
 		j.MarkSessionless()
@@ -123,5 +123,5 @@ func renew(f *family, s peer.Session, j *backlog.Job, until clock.Instant) {
 	if j.Kept() {
 		until = max(until, j.At)
 	}
-	f.jobs.Extend(j, until)
+	f.Jobs.Extend(j, until)
 }

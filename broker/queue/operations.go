@@ -17,84 +17,59 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// operation is what an operator does to jobs of a queue.
+// operation changes some jobs of a queue, in batches.
 type operation struct {
 	table     func(*backlog.Queue) *backlog.Jobs
 	chosen    func(id uint64) bool
 	selects   func(*backlog.Job) bool // if set, it alone decides which jobs change
 	to        backlog.State           // ready, dead or gone; completing cancels, and delayed ends a delay
 	freeSlots bool                    // it leaves no stub, and removes stubs
+	purges    bool                    // it then deletes the queue's records too
 }
 
-// Retry makes the chosen dead letters of a queue ready again.
-func (d *Domain) Retry(
-	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Ready})
+// retrying makes the chosen dead letters ready again.
+func retrying(chosen func(id uint64) bool) operation {
+	return operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Ready}
 }
 
-// DropDead removes them.
-func (d *Domain) DropDead(
-	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Gone})
+// dropping removes the chosen dead letters.
+func dropping(chosen func(id uint64) bool) operation {
+	return operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Gone}
 }
 
+// cancelling removes the chosen jobs that wait. With freeSlots, it also removes the chosen jobs whose worker's session
+// has ended, and frees their slots and those of the chosen jobs that are already cancelled.
+func cancelling(chosen func(id uint64) bool, freeSlots bool) operation {
+	return operation{table: (*backlog.Queue).Jobs, chosen: chosen, to: backlog.Completing, freeSlots: freeSlots}
+}
+
+// purging removes all jobs and records.
 func purging(freeSlots bool) operation {
 	all := func(uint64) bool { return true }
-	return operation{table: (*backlog.Queue).Jobs, chosen: all, to: backlog.Gone, freeSlots: freeSlots}
-}
-
-// PurgeAll is Purge for the admin interface.
-func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
-	return purgeAll(ctx, d, number, r, false)
-}
-
-// PurgeAndFree is PurgeAll that leaves no slot held.
-func PurgeAndFree(ctx context.Context, d *Domain, number uint32, r pattern.Route) (adminapi.Changed, error) {
-	return purgeAll(ctx, d, number, r, true)
-}
-
-func purgeAll(ctx context.Context, d *Domain, number uint32, r pattern.Route, freeSlots bool) (adminapi.Changed, error) {
-	d.Look(number, func(f *family) { f.endings.Forget(r.Path()) })
-	total, err := d.change(ctx, number, r, purging(freeSlots))
-	b := d.Find(number)
-	if err != nil || b == nil {
-		return total, err
-	}
-	ended := make(chan error, 1)
-	b.Do(func() { b.Family.sweeper.Purge(r.Path(), func(_ uint64, err error) { ended <- err }) })
-	select {
-	case err = <-ended:
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	return total, err
+	return operation{table: (*backlog.Queue).Jobs, chosen: all, to: backlog.Gone, freeSlots: freeSlots, purges: true}
 }
 
 // Purge removes the jobs of a queue and then its records, and replies once that is durable.
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
+	if !req.FinishedOnly {
+		d.changeFor(s, call, r, purging(req.FreeSlots))
+		return
+	}
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		if req.FinishedOnly && req.FreeSlots {
+		if req.FreeSlots {
 			f.ReplyError(s, call, wire.CodeQueueBadRequest, "free_slots cannot be combined with finished_only")
 			return
 		}
 		path, request := r.Clone().Path(), f.Hold(s, call)
-		f.endings.Forget(path)
-		if req.FinishedOnly {
-			f.sweeper.Purge(path, func(count uint64, err error) { answerPurge(f, request, count, err) })
-		} else {
-			(&walk{operation: purging(req.FreeSlots), path: path}).run(f, 0, func(count uint64) {
-				f.sweeper.Purge(path, func(_ uint64, err error) { answerPurge(f, request, count, err) })
-			})
-		}
+		f.Endings.Forget(path)
+		f.sweeper.Purge(path, func(count uint64, err error) { f.answerPurge(request, count, err) })
 	})
 }
 
 // run changes the next slice, after count jobs so far, and calls done when the last is durable.
 func (w *walk) run(f *family, count uint64, done func(count uint64)) {
-	slice, more := w.step(f)
+	slice, more := w.changeBatch(f)
 	count += slice.Count
 	f.Submit(nil, 0, func() {
 		if more {
@@ -105,7 +80,7 @@ func (w *walk) run(f *family, count uint64, done func(count uint64)) {
 	})
 }
 
-// changeFor is change for a request whose reply is a count, as that of PURGE.
+// changeFor runs an operation for a session, and replies with the number of changed jobs once all are durable.
 func (d *Domain) changeFor(s peer.Session, call peer.Call, r pattern.Route, o operation) {
 	if o.steers() && !d.Stores(wire.CapJobSteering) {
 		d.ReplyDispatchError(s, call, wire.CodeQueueFull, TextCannotSteer)
@@ -117,35 +92,20 @@ func (d *Domain) changeFor(s peer.Session, call peer.Call, r pattern.Route, o op
 		if o.steers() {
 			end = f.beginSteering(s)
 		}
-		(&walk{operation: o, path: r.Clone().Path()}).run(f, 0, func(count uint64) {
+		w := &walk{operation: o, path: r.Clone().Path()}
+		w.run(f, 0, func(count uint64) {
 			end()
-			answerPurge(f, request, count, nil)
+			w.finish(f, func(err error) { f.answerPurge(request, count, err) })
 		})
 	})
 }
 
-func answerPurge(f *family, request *domain.Pending, count uint64, err error) {
+func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
 	if err == nil {
 		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
 	} else if request.Take() {
 		f.ReplyError(request.Session, request.Call, wire.CodeQueueBackendError, domain.TextCorrupt("a record of the queue"))
 	}
-}
-
-// CancelWaiting removes the chosen jobs of a queue that are ready, delayed or blocked.
-func (d *Domain) CancelWaiting(
-	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{table: (*backlog.Queue).Jobs, chosen: chosen, to: backlog.Completing})
-}
-
-// CancelAndFree is CancelWaiting that also removes the chosen jobs whose worker's session has ended,
-// and frees their slots and those of the chosen jobs that are already cancelled.
-func CancelAndFree(
-	ctx context.Context, d *Domain, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	o := operation{table: (*backlog.Queue).Jobs, chosen: chosen, to: backlog.Completing, freeSlots: true}
-	return d.change(ctx, number, r, o)
 }
 
 // appliesTo reports whether the operation changes a job.
@@ -179,16 +139,33 @@ func (d *Domain) change(
 		if ended = d.Store.Flush(); ended != nil {
 			return false
 		}
-		total.Count, total.Bytes = total.Count+slice.Count, total.Bytes+slice.Bytes
-		total.Skipped, total.Freed = total.Skipped+slice.Skipped, total.Freed+slice.Freed
-		total.SkippedBroken += slice.SkippedBroken
+		addChanged(&total, slice)
 		return true
 	}
 	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) ([]adminapi.Changed, bool) {
-		slice, more := w.step(f)
+		slice, more := w.changeBatch(f)
 		return []adminapi.Changed{slice}, more
 	})
-	return total, cmp.Or(ended, err)
+	if err = cmp.Or(ended, err); err != nil || !o.purges {
+		return total, err
+	}
+	finished, b := make(chan error, 1), d.Find(number)
+	if b == nil {
+		return total, nil
+	}
+	b.Do(func() { w.finish(b.Family, func(err error) { finished <- err }) })
+	select {
+	case err = <-finished:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	return total, err
+}
+
+func addChanged(total *adminapi.Changed, part adminapi.Changed) {
+	total.Count, total.Bytes = total.Count+part.Count, total.Bytes+part.Bytes
+	total.Skipped, total.Freed = total.Skipped+part.Skipped, total.Freed+part.Freed
+	total.SkippedBroken += part.SkippedBroken
 }
 
 // walk is how far an operation has come in a queue. Removing goes from the newest job down,
@@ -198,7 +175,7 @@ type walk struct {
 	operation
 	path      string
 	low, high uint64            // the ids that are left
-	top       uint64            // the highest id at the start; 0 before the first step
+	top       uint64            // the highest id at the start; 0 before the first batch
 	surveying bool              // it is in that first pass
 	newest    map[string]uint64 // the chosen dead letter of each unique key
 }
@@ -234,9 +211,12 @@ func (w *walk) next(q *backlog.Queue) (slice []*backlog.Job, more bool) {
 	return slice, more
 }
 
-// step applies an operation to the next slice of jobs.
-func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
-	q := f.jobs.Queue(w.path)
+// changeBatch applies an operation to the next slice of jobs.
+func (w *walk) changeBatch(f *family) (changed adminapi.Changed, more bool) {
+	if w.purges && w.top == 0 {
+		f.Endings.Forget(w.path)
+	}
+	q := f.Jobs.Queue(w.path)
 	if q == nil {
 		return changed, false
 	}
@@ -250,10 +230,10 @@ func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
 		w.survey(slice, more)
 		return changed, true
 	case w.steers():
-		steerSlice(f, q, slice, w.to)
+		f.steerSlice(q, slice, w.to)
 	case w.to == backlog.Ready:
 		chosen := len(slice)
-		slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return staysDead(f, j) })
+		slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return f.staysDead(j) })
 		changed.SkippedBroken = uint64(chosen - len(slice))
 		slice = w.revive(f, slice)
 		changed.Skipped = uint64(chosen - len(slice))
@@ -261,12 +241,21 @@ func (w *walk) step(f *family) (changed adminapi.Changed, more bool) {
 		cancelled := func(j *backlog.Job) bool { return j.State() == backlog.Stub }
 		stubs := slices.DeleteFunc(slices.Clone(slice), func(j *backlog.Job) bool { return !cancelled(j) })
 		slice, changed.Freed = slices.DeleteFunc(slice, cancelled), uint64(len(stubs))
-		discard(f, slice, stubs, w.operation)
+		f.discard(slice, stubs, w.operation)
 	}
 	for _, j := range slice {
 		changed.Count, changed.Bytes = changed.Count+1, changed.Bytes+j.BodySize()
 	}
 	return changed, more
+}
+
+// finish follows the last batch of jobs, and calls done when the operation is complete.
+func (w *walk) finish(f *family, done func(error)) {
+	if w.purges {
+		f.sweeper.Purge(w.path, func(_ uint64, err error) { done(err) })
+	} else {
+		done(nil)
+	}
 }
 
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.
@@ -288,7 +277,7 @@ func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
 		return w.newest[j.Extras().Unique] > j.ID || !j.StartRevival(&batch)
 	})
 	f.Submit(batch, 0, func() {
-		publishRevivals(f, slice)
+		f.publishRevivals(slice)
 		f.announce()
 	})
 	return slice
@@ -297,7 +286,7 @@ func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
 // discard removes jobs and stubs. A cancelled one leaves a record, and is hidden at once, so that no
 // worker starts a job that counts as cancelled. So is one that holds up or is awaited by others.
 // The rest are what they were until the fsync (ST-04).
-func discard(f *family, slice, stubs []*backlog.Job, o operation) {
+func (f *family) discard(slice, stubs []*backlog.Job, o operation) {
 	var freed settlements
 	for _, j := range stubs {
 		freed.removeStub(f, j)
@@ -305,11 +294,11 @@ func discard(f *family, slice, stubs []*backlog.Job, o operation) {
 	batch, hidden, cancel := freed.batch, freed.removed, o.to == backlog.Completing
 	var shown []*backlog.Job
 	for _, j := range slice {
-		if cancel || j.Exclusive() || f.waiters.await(j) || streamsEnding(j) || f.flows.Node(j.ID) != nil {
+		if cancel || j.Exclusive() || f.waiters.await(j) || streamsEnding(j) || f.Flows.Node(j.ID) != nil {
 			e := ending{state: wire.QueueJobStateCancelled, forget: !cancel, freeSlot: o.freeSlots}
-			hidden = append(hidden, remove(f, &batch, j, e))
+			hidden = append(hidden, f.remove(&batch, j, e))
 		} else {
-			noteEnding(f, j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false)
+			f.noteEnding(j, &ending{state: wire.QueueJobStateCancelled, forget: true}, false)
 			j.Erase(&batch, false)
 			shown = append(shown, j)
 		}
@@ -327,7 +316,7 @@ func discard(f *family, slice, stubs []*backlog.Job, o operation) {
 				holders.add(j)
 			}
 			if !j.State().Removed() { // unless a late success has overtaken the operator
-				f.jobs.Move(j, backlog.Gone)
+				f.Jobs.Move(j, backlog.Gone)
 			}
 		}
 		holders.push(f)

@@ -216,11 +216,11 @@ func TestTimesKeepTheirOrderWhenTheClockSteps(t *testing.T) {
 			w.stepWall(c.step)
 			s.send(runningAt(times[c.second], grouped(c.second)[0]))
 			for w.info().Ready == 0 {
-				equal(t, standby.ReadyJobs(), 0)
+				equal(t, queue.ReadyJobs(standby), 0)
 				w.Advance(time.Minute)
 				standby.Advance(w.Clock.Now())
 			}
-			equal(t, standby.ReadyJobs(), 1)
+			equal(t, queue.ReadyJobs(standby), 1)
 			equal(t, w.Clock.Wall().Before(times["a1"]), false)
 			s.finishAll(1, "a1")
 			w.Advance(10 * time.Minute)

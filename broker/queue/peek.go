@@ -8,6 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -28,7 +29,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, view wire
 	}
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		q := f.jobs.Queue(r.Path())
+		q := f.Jobs.Queue(r.Path())
 		if q == nil || req.After == math.MaxUint64 {
 			s.Reply(call, domain.Encode(&wire.QueuePeekReply{}))
 			return
@@ -37,7 +38,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, view wire
 			var p page
 			f.Do(func() { p = pageOf(q, &req, s.Wants(wire.CapJobSteering)) })
 			if reply, corrupt := p.read(f); corrupt != nil {
-				f.ReplyCorrupt(s, call, corrupt.name())
+				f.ReplyCorrupt(s, call, corrupt.Name())
 			} else {
 				s.Reply(call, reply)
 			}
@@ -58,7 +59,7 @@ type page struct {
 }
 
 type pageItem struct {
-	snapshot
+	state.Snapshot
 	info wire.QueueMessageInfo
 }
 
@@ -93,7 +94,7 @@ func pageOf(q *backlog.Queue, req *wire.QueuePeekRequest, withNames bool) (p pag
 			if withNames {
 				addNames(&info, shown)
 			}
-			p.items = append(p.items, pageItem{snapshot{j, j.Details}, info})
+			p.items = append(p.items, pageItem{state.SnapshotOf(j), info})
 		}
 		return true
 	})
@@ -126,33 +127,33 @@ func addNames(info *wire.QueueMessageInfo, j *backlog.Job) {
 // read returns the reply, without the lock. A body that fits no reply is left out and fills its page,
 // so that a page never reads much more than it returns. A corrupt dead letter is listed without
 // body and headers. A page ends in front of any other corrupt job, or fails if it begins there.
-func (p page) read(f *family) (value []byte, corrupt *snapshot) {
+func (p page) read(f *family) (value []byte, corrupt *state.Snapshot) {
 	reply, room := wire.QueuePeekReply{Next: p.next}, pageRoom
 	for i, item := range p.items {
-		c, found, err := item.read(f, false)
+		c, found, err := item.Read(f.State(), false)
 		if err != nil && item.info.State != wire.QueueMessageStateDead {
 			if i == 0 {
-				return nil, &item.snapshot
+				return nil, &item.Snapshot
 			}
 			reply.Next = p.items[i-1].info.ID
 			break
 		}
 		if err != nil {
-			c.reason = rows.Unreadable.String()
+			c.Reason = rows.Unreadable.String()
 		} else if !found {
 			continue
 		}
 		info := item.info
-		info.Headers, info.LastError = c.headers, c.reason
-		size := infoFrame + int(item.details.HeaderBytes) + len(c.reason) + lengthBytes + len(c.body)
+		info.Headers, info.LastError = c.Headers, c.Reason
+		size := infoFrame + int(item.Details.HeaderBytes) + len(c.Reason) + lengthBytes + len(c.Body)
 		if info.HasReadyAt {
 			size += 8
 		}
 		if p.withNames {
-			size += namesBytes(item.details)
+			size += namesBytes(item.Details)
 		}
-		if size <= pageRoom && found && item.details.LargeBody == 0 {
-			info.Body, info.HasBody = c.body, true
+		if size <= pageRoom && found && item.Details.LargeBody == 0 {
+			info.Body, info.HasBody = c.Body, true
 		}
 		room -= min(size, pageRoom)
 		if room < 0 {
@@ -169,28 +170,28 @@ func (p page) read(f *family) (value []byte, corrupt *snapshot) {
 func (d *Domain) ReadBody(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueReadBodyRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
 		if j := f.present(s, call, r, req.MessageID); j != nil {
-			x := snapshot{j, j.Details}
-			f.Then(func() { answerBody(f, s, call, x) })
+			x := state.SnapshotOf(j)
+			f.Then(func() { f.answerBody(s, call, x) })
 		}
 	})
 }
 
 // answerBody runs without the lock.
-func answerBody(f *family, s peer.Session, call peer.Call, x snapshot) {
+func (f *family) answerBody(s peer.Session, call peer.Call, x state.Snapshot) {
 	var files store.Files
-	value, found, err := x.body(f, false)
+	value, found, err := x.Body(f.State(), false)
 	if found {
-		files, found, err = x.files(f)
+		files, found, err = x.Files(f.State())
 	}
 	switch files, fetchable := f.FilesFor(s, files); {
 	case err != nil:
-		f.ReplyCorrupt(s, call, x.name())
+		f.ReplyCorrupt(s, call, x.Name())
 	case !found:
 		f.notFound(s, call, false)
 	case !fetchable:
 		f.ReplyError(s, call, wire.CodeAttachmentUnsupported, domain.TextUnfetchable)
 	default:
 		list := domain.ListFiles[wire.QueueFile](nil, 0, files)
-		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:x.job.Size], Files: list, HasFiles: files.Any()}))
+		s.Reply(call, domain.Encode(&wire.QueueReadBodyReply{Body: value[:x.Job.Size], Files: list, HasFiles: files.Any()}))
 	}
 }

@@ -16,12 +16,12 @@ import (
 // Complete removes a job that the session has reserved.
 func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueCompleteRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
-		if j := reserved(f, s, call, r, req.MessageID, req.Token, now); j != nil {
+		if j := f.reserved(s, call, r, req.MessageID, req.Token, now); j != nil {
 			j.Queue.ClearFailures()
-			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCompleted, byHolder: true})
+			f.removeFor(f.Hold(s, call), j, ending{state: wire.QueueJobStateCompleted, byHolder: true})
 		} else {
-			endStub(f, f.jobs.Find(r, req.MessageID), req.Token)
-			completeLateByToken(f, r.Path(), req.MessageID, req.Token)
+			f.endStub(f.Jobs.Find(r, req.MessageID), req.Token)
+			f.completeLateByToken(r.Path(), req.MessageID, req.Token)
 		}
 	})
 }
@@ -30,16 +30,16 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		if j := f.jobs.Find(r, req.MessageID); req.FreeSlot && j != nil && j.State() == backlog.Stub {
+		if j := f.Jobs.Find(r, req.MessageID); req.FreeSlot && j != nil && j.State() == backlog.Stub {
 			request := f.Hold(s, call)
-			endStub(f, j, j.Token())
+			f.endStub(j, j.Token())
 			f.Submit(nil, domain.Ms(f.Limits.QueueLossWindowMs), func() { request.Reply(domain.Success) })
 			return
 		}
 		switch j := f.present(s, call, r, req.MessageID); {
 		case j == nil:
 		case j.State().Waits(), req.Force && j.State() != backlog.Dead, req.FreeSlot && j.Unattended():
-			removeFor(f, f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled, freeSlot: req.FreeSlot})
+			f.removeFor(f.Hold(s, call), j, ending{state: wire.QueueJobStateCancelled, freeSlot: req.FreeSlot})
 		case j.State() == backlog.Dead, j.Burying():
 			f.notWaiting(s, call, j, "the message is a dead letter")
 		default:
@@ -49,9 +49,9 @@ func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wir
 }
 
 // removeFor removes a job, and replies to a request once that is durable.
-func removeFor(f *family, request *domain.Pending, j *backlog.Job, e ending) {
+func (f *family) removeFor(request *domain.Pending, j *backlog.Job, e ending) {
 	batch := make(store.Batch, 0, 2)
-	x := remove(f, &batch, j, e)
+	x := f.remove(&batch, j, e)
 	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
 		if x.recalled {
 			recalls{j.Holder(): {j.ID}}.push(f)
@@ -83,7 +83,7 @@ type removal struct {
 }
 
 // remove adds the removal of a job to a batch, with its record if one is kept.
-func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
+func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	x := removal{job: j, completed: e.state == wire.QueueJobStateCompleted}
 	keepMs := j.KeepFinishedMs()
 	if e.forget {
@@ -92,10 +92,10 @@ func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
 	if keepMs > 0 || f.waiters.await(j) {
 		x.record = finalRecord(f.Clock, j, e, keepMs)
 	}
-	noteEnding(f, j, &e, keepMs > 0)
-	streamRemoval(f, batch, j, &e)
+	f.noteEnding(j, &e, keepMs > 0)
+	f.streamRemoval(batch, j, &e)
 	if x.completed {
-		f.flows.Complete(batch, j, e.result) // first, so that a mirror never takes the job for cancelled
+		f.Flows.Complete(batch, j, e.result) // first, so that a mirror never takes the job for cancelled
 	}
 	x.recalled = j.State() == backlog.Reserved && !e.byHolder && !x.completed
 	leavesStub := j.State() == backlog.Reserved && !e.byHolder && !e.freeSlot && j.Exclusive()
@@ -104,13 +104,13 @@ func remove(f *family, batch *store.Batch, j *backlog.Job, e ending) removal {
 		x.record.Save(batch, f.Number, j.Queue.Route.Path())
 	}
 	if !leavesStub {
-		f.jobs.Move(j, backlog.Completing)
+		f.Jobs.Move(j, backlog.Completing)
 		return x
 	}
 	if j.Kept() {
 		j.SaveStub(batch)
 	}
-	f.jobs.Move(j, backlog.Stub)
+	f.Jobs.Move(j, backlog.Stub)
 	return x
 }
 
@@ -136,9 +136,9 @@ func finalRecord(c clock.Clock, j *backlog.Job, e ending, keepMs int64) *rows.Re
 // publish forgets the job, whose batch is durable. The step ends with announce.
 func (x removal) publish(f *family) {
 	if x.job.State() == backlog.Completing {
-		f.jobs.Move(x.job, backlog.Gone)
+		f.Jobs.Move(x.job, backlog.Gone)
 	}
-	f.flows.Removed(x.job)
+	f.Flows.Removed(x.job)
 	if x.record != nil {
 		f.sweeper.Note(x.job.Queue.Route.Path(), x.record)
 		f.waiters.answer(x.job, x.record)
@@ -151,7 +151,7 @@ func isStub(j *backlog.Job, token uint64) bool {
 }
 
 // endStub removes such a stub with a batch of its own, and leaves any other job alone.
-func endStub(f *family, j *backlog.Job, token uint64) {
+func (f *family) endStub(j *backlog.Job, token uint64) {
 	if isStub(j, token) {
 		changes := &settlements{}
 		changes.removeStub(f, j)

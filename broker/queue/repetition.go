@@ -102,7 +102,7 @@ func (s *Share) Accompany(kind wire.CommitPartKind, w Write, files store.Files) 
 func (s *Share) Repetition(parts int) (results []uint64, _ *domain.Rejection) {
 	f := s.mailbox.Family
 	completesAJob := slices.ContainsFunc(s.completions, func(p completePart) bool {
-		j := f.jobs.Find(p.route, p.settlement.MessageID)
+		j := f.Jobs.Find(p.route, p.settlement.MessageID)
 		return j != nil && !j.Erased()
 	})
 	if completesAJob {

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -100,7 +98,7 @@ func (d *Domain) Reschedule(s peer.Session, call peer.Call, r pattern.Route, req
 			return reject(wire.CodeQueueBadRequest,
 				fmt.Sprintf("delay and run_at must end before the job expires, in %v", j.Expiry.Sub(now).Round(time.Millisecond)))
 		}
-		f.jobs.Reschedule(&c.batch, j, domain.Ms(delayMs))
+		f.Jobs.Reschedule(&c.batch, j, domain.Ms(delayMs))
 		return nil
 	})
 }
@@ -108,7 +106,7 @@ func (d *Domain) Reschedule(s peer.Session, call peer.Call, r pattern.Route, req
 // SetPriority changes the priority of a waiting job.
 func (d *Domain) SetPriority(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueSetPriorityRequestView) {
 	d.steer(s, call, r, req.MessageID, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
-		f.jobs.SetPriority(&c.batch, j, int8(req.Priority))
+		f.Jobs.SetPriority(&c.batch, j, int8(req.Priority))
 		return nil
 	})
 }
@@ -124,7 +122,7 @@ func (d *Domain) DeadLetter(s peer.Session, call peer.Call, r pattern.Route, req
 // bury adds the death of a waiting job. A retried dead letter is ready, so its due time must not lie ahead.
 func (c *settlements) bury(f *family, j *backlog.Job, reason string) {
 	if j.Upcoming() {
-		f.jobs.Retime(j, 0)
+		f.Jobs.Retime(j, 0)
 	}
 	c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Buried, Reason: reason, NoRoom: c.noRoom}))
 }
@@ -132,7 +130,7 @@ func (c *settlements) bury(f *family, j *backlog.Job, reason string) {
 // RetryNow makes the backed-off jobs of a queue or a group due.
 func (d *Domain) RetryNow(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRetryNowRequestView) {
 	if group := string(req.Group); !req.HasGroup || !d.rejectsEmpty(s, call, "group", group) {
-		d.changeFor(s, call, r, d.steering(backlog.Delayed, group, (*backlog.Job).BackedOff))
+		d.changeFor(s, call, r, d.runningBackedOff(group))
 	}
 }
 
@@ -146,14 +144,14 @@ func (d *Domain) steering(to backlog.State, group string, test func(*backlog.Job
 func (o operation) steers() bool { return o.to == backlog.Delayed || o.to == backlog.Dead }
 
 // steerSlice applies such an operation.
-func steerSlice(f *family, q *backlog.Queue, slice []*backlog.Job, to backlog.State) {
+func (f *family) steerSlice(q *backlog.Queue, slice []*backlog.Job, to backlog.State) {
 	changes := &settlements{noRoom: f.Store.Refusal(store.Adding) != ""}
 	steering := q.Steer(func() {
 		for _, j := range slice {
 			if to == backlog.Dead {
 				changes.bury(f, j, "")
 			} else {
-				f.jobs.Reschedule(&changes.batch, j, 0)
+				f.Jobs.Reschedule(&changes.batch, j, 0)
 			}
 		}
 	})
@@ -164,29 +162,23 @@ func steerSlice(f *family, q *backlog.Queue, slice []*backlog.Job, to backlog.St
 	f.announce()
 }
 
-// RunNow makes the chosen delayed jobs of a queue due.
-func RunNow(
-	ctx context.Context, d *Domain, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	delayed := func(j *backlog.Job) bool { return j.State() == backlog.Delayed && chosen(j.ID) }
-	return d.change(ctx, number, r, d.steering(backlog.Delayed, "", delayed))
+// runningNow makes the chosen delayed jobs due.
+func (d *Domain) runningNow(chosen func(id uint64) bool) operation {
+	return d.steering(backlog.Delayed, "", func(j *backlog.Job) bool { return j.State() == backlog.Delayed && chosen(j.ID) })
 }
 
-// RunBackedOff is RetryNow for the admin interface. An empty group stands for the whole queue.
-func RunBackedOff(ctx context.Context, d *Domain, number uint32, r pattern.Route, group string) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, d.steering(backlog.Delayed, group, (*backlog.Job).BackedOff))
+// runningBackedOff makes the backed-off jobs of a group due, or for "" those of the whole queue.
+func (d *Domain) runningBackedOff(group string) operation {
+	return d.steering(backlog.Delayed, group, (*backlog.Job).BackedOff)
 }
 
-// MakeDead makes dead letters of the chosen waiting jobs, which keep their last errors.
-func MakeDead(
-	ctx context.Context, d *Domain, number uint32, r pattern.Route, chosen func(id uint64) bool,
-) (adminapi.Changed, error) {
-	waiting := func(j *backlog.Job) bool { return j.State().Waits() && chosen(j.ID) }
-	return d.change(ctx, number, r, d.steering(backlog.Dead, "", waiting))
+// burying makes dead letters of the chosen waiting jobs, which keep their last errors.
+func (d *Domain) burying(chosen func(id uint64) bool) operation {
+	return d.steering(backlog.Dead, "", func(j *backlog.Job) bool { return j.State().Waits() && chosen(j.ID) })
 }
 
-// MakeBackedOffDead is MakeDead for the jobs of RunBackedOff, but for those that have never failed.
-func MakeBackedOffDead(ctx context.Context, d *Domain, number uint32, r pattern.Route, group string) (adminapi.Changed, error) {
+// buryingBackedOff makes dead letters of the jobs of runningBackedOff, but for those that have never failed.
+func (d *Domain) buryingBackedOff(group string) operation {
 	failed := func(j *backlog.Job) bool { return j.BackedOff() && (j.Attempts > 0 || outcome.Suspect(j.Details)) }
-	return d.change(ctx, number, r, d.steering(backlog.Dead, group, failed))
+	return d.steering(backlog.Dead, group, failed)
 }

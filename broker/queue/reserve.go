@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -41,14 +42,14 @@ func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r
 	own := sel.Clone()
 	d.Execute(s, call, store.Removing, len(sel.Text()), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		r.Worker, r.Call = f.workers.Worker(s), s.Hold(call)
+		r.Worker, r.Call = f.Matcher.Worker(s), s.Hold(call)
 		r.Start(own)
 	})
 }
 
 // Cancel ends a request that waits, and reports whether there was one (W-72).
 func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
-	d.With(s.Family(), func(f *family) { cancelled = f.workers.Worker(s).Cancel(call.Label) || f.waiters.cancel(s, call.Label) })
+	d.With(s.Family(), func(f *family) { cancelled = f.Matcher.Worker(s).Cancel(call.Label) || f.waiters.cancel(s, call.Label) })
 	return cancelled
 }
 
@@ -56,7 +57,7 @@ func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
 // . They are not freed here, because a request of this session that is still parked would get them again.
 func (d *Domain) Closing(s peer.Session, call peer.Call, _ wire.QueueClosingRequestView) {
 	d.Execute(s, call, store.Reading, 0, func(f *family, _ clock.Instant) {
-		f.workers.Worker(s).Closing = true
+		f.Matcher.Worker(s).Closing = true
 		f.Hold(s, call).Reply(domain.Encode(&wire.QueueClosingReply{}))
 	})
 }
@@ -75,16 +76,16 @@ func termsOf(s peer.Session, settles bool) outcome.Terms {
 }
 
 // grant is matching.Env.Deliver.
-func grant(f *family, r *matching.Request, only *backlog.Queue, waited time.Duration) bool {
-	taken, cutShort := pick(f, r, only)
+func (f *family) grant(r *matching.Request, only *backlog.Queue, waited time.Duration) bool {
+	taken, cutShort := f.pick(r, only)
 	if len(taken) == 0 && !cutShort {
 		return false
 	}
-	if f.jobs.HasUrgent() || slices.ContainsFunc(taken, func(x reservation) bool { return x.job.Queue.Steered() }) {
-		deliverOnceDurable(f, r, taken, waited)
+	if f.Jobs.HasUrgent() || slices.ContainsFunc(taken, func(x reservation) bool { return x.Job.Queue.Steered() }) {
+		f.deliverOnceDurable(r, taken, waited)
 		return true
 	}
-	reply := func() { deliver(f, r, taken, waited) }
+	reply := func() { f.deliver(r, taken, waited) }
 	if r.Waited() { // this may be the goroutine of the store, of the domain or of another session
 		f.Then(func() { r.Worker.Session.Resume(reply) })
 	} else {
@@ -96,16 +97,16 @@ func grant(f *family, r *matching.Request, only *backlog.Queue, waited time.Dura
 // deliverOnceDurable delivers after an fsync, so that no crash grants the tokens of a slow rate again,
 // or undoes the steering that has put these jobs first (ST-04). It leaves out the jobs whose reservations have
 // ended meanwhile.
-func deliverOnceDurable(f *family, r *matching.Request, taken []reservation, waited time.Duration) {
-	f.Submit(throttleRows(f, f.jobs.SaveUrgent), 0, func() {
+func (f *family) deliverOnceDurable(r *matching.Request, taken []reservation, waited time.Duration) {
+	f.Submit(f.throttleRows(f.Jobs.SaveUrgent), 0, func() {
 		standing := slices.DeleteFunc(taken, func(x reservation) bool { return !x.stands() })
-		f.Then(func() { r.Worker.Session.Resume(func() { deliver(f, r, standing, waited) }) })
+		f.Then(func() { r.Worker.Session.Resume(func() { f.deliver(r, standing, waited) }) })
 	})
 }
 
 // reservation is a job on its way to a session.
 type reservation struct {
-	snapshot
+	state.Snapshot
 	token        uint64
 	attemptLimit uint32 // 0 if there is none to report
 	keepFirst    bool   // it is marked as a last attempt
@@ -113,27 +114,27 @@ type reservation struct {
 }
 
 // stands reports whether the reservation has not ended. It needs the lock.
-func (x *reservation) stands() bool { return x.job.State().Held() && x.job.Token() == x.token }
+func (x *reservation) stands() bool { return x.Job.State().Held() && x.Job.Token() == x.token }
 
 // pick reserves the jobs of a reply, from each queue once in a round. It sets aside those
 // that the session must not get, and is cut short after a slice of them.
-func pick(f *family, r *matching.Request, only *backlog.Queue) (taken []reservation, cutShort bool) {
+func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reservation, cutShort bool) {
 	now, room, passed := f.Clock.Now(), replyRoom(r), 0
 	for want := min(r.Batch, r.Worker.Credit()); len(taken) < want && passed < bounds.StorageSliceMax; {
 		q := only
 		if q == nil {
-			q = f.jobs.NextReady(r.Selector(), r.Takes)
+			q = f.Jobs.NextReady(r.Selector(), r.Takes)
 		}
 		if q == nil || !q.HasReady(r.Takes) {
 			break
 		}
 		j := q.FirstReady(r.Takes)
 		f.domain.metrics.ExaminedTotal.Inc()
-		if setAside(f, r, j, now) {
+		if f.setAside(r, j, now) {
 			passed++
 			continue
 		}
-		x, limit, terms := reservation{snapshot: snapshot{j, j.Details}}, j.AttemptLimit(), r.Terms
+		x, limit, terms := reservation{Snapshot: state.SnapshotOf(j)}, j.AttemptLimit(), r.Terms
 		if r.ShowsLimit {
 			x.attemptLimit = limit
 		}
@@ -145,9 +146,9 @@ func pick(f *family, r *matching.Request, only *backlog.Queue) (taken []reservat
 		if room -= size; room < 0 {
 			break
 		}
-		x.token, x.ahead = f.token(), j.LeadsRun(readAhead) && j.Size <= bounds.QueueCacheBodyMax
+		x.token, x.ahead = f.token(), j.LeadsRun(state.ReadAhead) && j.Size <= bounds.QueueCacheBodyMax
 		taken = append(taken, x)
-		f.jobs.Reserve(j, r.Worker.Session.Number(), x.token, terms, now, r.Reservation)
+		f.Jobs.Reserve(j, r.Worker.Session.Number(), x.token, terms, now, r.Reservation)
 		if r.Routed() {
 			q.Rotate(r.Takes)
 		}
@@ -158,15 +159,15 @@ func pick(f *family, r *matching.Request, only *backlog.Queue) (taken []reservat
 // setAside takes a ready job out of a request's way, if it has expired before its timer has fired,
 // must not be redelivered, is blocked by a review that has not reached it, or would be the session's
 // second suspect.
-func setAside(f *family, r *matching.Request, j *backlog.Job, now clock.Instant) bool {
+func (f *family) setAside(r *matching.Request, j *backlog.Job, now clock.Instant) bool {
 	switch {
 	case j.Expired(now):
 		f.attempts.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
-	case f.jobs.UnconfirmedTooOften(j): // its last count arrived while another outcome was being stored
+	case f.Jobs.UnconfirmedTooOften(j): // its last count arrived while another outcome was being stored
 		f.attempts.end(j, outcome.Event{Kind: outcome.Unconfirmed})
 	case j.HasSuccessor() && !j.Overtaken(): // after a start, before cancelSuperseded has reached it
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
-	case f.jobs.BlockEarly(j):
+	case f.Jobs.BlockEarly(j):
 	case r.Terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && r.Worker.Held.HasSuspect():
 		f.attempts.publish(f.attempts.decide(j, outcome.Event{Kind: outcome.SecondSuspect})) // not worth a write
 	default:

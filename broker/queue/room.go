@@ -5,8 +5,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
-	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -54,7 +52,7 @@ type plannedKey struct {
 
 // add returns the growth by the next jobs. With first, it includes the queue itself if that is new.
 func (p *plan) add(f *family, r pattern.Route, jobs []Job, first bool) (g growth) {
-	q := f.jobs.Queue(r.Path())
+	q := f.Jobs.Queue(r.Path())
 	if first && q == nil {
 		g.index, g.queues = backlog.QueueCharge(r), 1
 	}
@@ -122,7 +120,7 @@ func reject(code wire.Code, text string) *domain.Rejection {
 // It spares those to which the same request sends, by path.
 func (g growth) reclaimQueues(f *family, spared map[string]growth) {
 	if g.queues > 0 {
-		f.jobs.Reclaim(f.Limits.QueuesPerFamilyMax-g.queues, func(path string) bool {
+		f.Jobs.Reclaim(f.Limits.QueuesPerFamilyMax-g.queues, func(path string) bool {
 			_, is := spared[path]
 			return is
 		})
@@ -134,47 +132,27 @@ func (g growth) reclaimQueues(f *family, spared map[string]growth) {
 func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 	var deadLetters uint64
 	var depth, bytes int64
-	if q := f.jobs.Queue(r.Path()); q != nil {
-		depth, bytes, deadLetters = q.Depth(), f.bytesOf(q), q.Count(backlog.Dead)
+	if q := f.Jobs.Queue(r.Path()); q != nil {
+		depth, bytes, deadLetters = q.Depth(), f.BytesOf(q), q.Count(backlog.Dead)
 	}
 	exceeds := func(used, added, limit int64) bool { return used+added > limit && (added > 0 || !g.unique) }
 	switch {
-	case g.queues > 0 && int64(f.jobs.Queues().Len())+g.queues > f.Limits.QueuesPerFamilyMax:
+	case g.queues > 0 && int64(f.Jobs.Queues().Len())+g.queues > f.Limits.QueuesPerFamilyMax:
 		return reject(wire.CodeQueueFull, "queues_per_family_max is reached")
-	case g.bucket && g.depth > 0 && int64(f.jobs.Totals().RatedGroups) >= f.Limits.QueueRatedGroupsMax:
+	case g.bucket && g.depth > 0 && int64(f.Jobs.Totals().RatedGroups) >= f.Limits.QueueRatedGroupsMax:
 		return reject(wire.CodeQueueFull, "queue_rated_groups_max is reached; a group counts until its rate has recovered")
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
 		return full("queue_depth_max", "queue", deadLetters)
 	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
 		return full("queue_bytes_max", "queue", deadLetters)
-	case exceeds(f.indexBytes(), g.index, f.Limits.QueueIndexBytesMax):
-		return full("queue_index_bytes_max", "family", f.jobs.Totals().Jobs[backlog.Dead])
-	case g.index > 0 && crowdsOut(f, r.Path(), g.index):
+	case exceeds(f.IndexBytes(), g.index, f.Limits.QueueIndexBytesMax):
+		return full("queue_index_bytes_max", "family", f.Jobs.Totals().Jobs[backlog.Dead])
+	case g.index > 0 && f.CrowdsOut(r.Path(), g.index):
 		rejection := full("queue_index_bytes_max", "queue", deadLetters)
 		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
 		return rejection
 	}
 	return nil
-}
-
-// crowdsOut reports whether a queue would take more than its share of the index with so many more
-// bytes. A small queue never does, because what it leaves could not hold another queue.
-func crowdsOut(f *family, path string, added int64) bool {
-	return exceedsShare(f, path, added, dedup.ShareFactor)
-}
-
-// exceedsShare is crowdsOut for a share of factor times what stays free.
-func exceedsShare(f *family, path string, added, factor int64) bool {
-	used := f.indexBytes() + added
-	free := f.Limits.QueueIndexBytesMax - used
-	if used/factor <= free { // the usual case, which needs no look-up
-		return false
-	}
-	own := f.idempotency.BytesOf(path) + f.flows.IndexBytesOf(path) + added
-	if q := f.jobs.Queue(path); q != nil {
-		own += q.Stats().IndexBytes
-	}
-	return own/factor > max(free, bounds.QueueOverhead)
 }
 
 // full points to the dead letters of a full queue or family, because no worker frees their room.

@@ -116,18 +116,18 @@ func (d *Domain) send(
 		}
 		d.Execute(s, call, store.Removing, bytes, func(f *family, now clock.Instant) {
 			f.Serve(now)
-			sendChildren(f, s, call, r, jobs, files, parent, within)
+			f.sendChildren(s, call, r, jobs, files, parent, within)
 		})
 		return
 	}
 	d.Execute(s, call, store.Adding, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		v := checkIdempotency(f, r, key)
+		v := f.checkIdempotency(r, key)
 		if v.Resent { // even if the queue is full
-			answerResend(f, f.Hold(s, call), v.Receipt, within)
+			f.answerResend(f.Hold(s, call), v.Receipt, within)
 			return
 		}
-		if rejection := checkSend(f, r, jobs, v); rejection != nil {
+		if rejection := f.checkSend(r, jobs, v); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
@@ -137,7 +137,7 @@ func (d *Domain) send(
 		}
 		defer hold.Release()
 		batch := make(store.Batch, 0, 2*len(jobs))
-		sent, w, request := writeSend(f, &batch, r, jobs, key), f.workers.Worker(s), f.Hold(s, call)
+		sent, w, request := f.writeSend(&batch, r, jobs, key), f.Matcher.Worker(s), f.Hold(s, call)
 		w.BeginSend(sent.last)
 		f.Submit(batch, within, func() {
 			answerSend(request, sent.Receipt, false)
@@ -149,7 +149,7 @@ func (d *Domain) send(
 }
 
 // answerResend replies to a repeated request, no earlier than to its original.
-func answerResend(f *family, request *domain.Pending, original rows.Receipt, within time.Duration) {
+func (f *family) answerResend(request *domain.Pending, original rows.Receipt, within time.Duration) {
 	f.domain.metrics.DuplicatesTotal.Inc()
 	f.Submit(nil, within, func() { answerSend(request, original, true) })
 }
@@ -169,11 +169,11 @@ func answerSend(request *domain.Pending, r rows.Receipt, resent bool) {
 }
 
 // checkIdempotency decides about the idempotency key of a request, if it has one.
-func checkIdempotency(f *family, r pattern.Route, key dedup.Use) (v dedup.Verdict) {
+func (f *family) checkIdempotency(r pattern.Route, key dedup.Use) (v dedup.Verdict) {
 	if key.Name != "" {
-		v = f.idempotency.Check(r.Path(), key, f.Clock.Now())
+		v = f.Idempotency.Check(r.Path(), key, f.Clock.Now())
 	}
-	if key.LifetimeSecs > 0 && !v.Resent && v.Code != wire.CodeQueueSequenceGap && !keepsLifetimes(f) {
+	if key.LifetimeSecs > 0 && !v.Resent && v.Code != wire.CodeQueueSequenceGap && !f.keepsLifetimes() {
 		v.Code, v.Text = wire.CodeQueueFull, "key lifetimes are unavailable while a part of the broker may run an older release"
 	}
 	return v
@@ -182,12 +182,12 @@ func checkIdempotency(f *family, r pattern.Route, key dedup.Use) (v dedup.Verdic
 // keepsLifetimes reports whether every node that may lead next honours the lifetime of an idempotency
 // key. A long key shows that an earlier leader has heard from all nodes, so a node that is down
 // does not stop a running producer.
-func keepsLifetimes(f *family) bool {
+func (f *family) keepsLifetimes() bool {
 	if f.domain.OlderNodes == nil {
 		return true
 	}
 	known, possible := f.domain.OlderNodes()
-	_, long := f.idempotency.Counts()
+	_, long := f.Idempotency.Counts()
 	return !known && (!possible || long > 0)
 }
 
@@ -195,7 +195,7 @@ func keepsLifetimes(f *family) bool {
 func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req wire.QueueKeyLimitsRequestView) {
 	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, _ clock.Instant) {
 		reply := wire.QueueKeyLimitsReply{Window: uint64(f.Limits.QueueKeyMs)}
-		if keepsLifetimes(f) {
+		if f.keepsLifetimes() {
 			reply.LongestLifetime = uint64(f.Limits.QueueKeyLifetimeSecsMax)
 		}
 		f.Hold(s, call).Reply(domain.Encode(&reply))
@@ -203,7 +203,7 @@ func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req 
 }
 
 // checkSend returns why jobs cannot be stored in a queue, or nil. v is about their idempotency key.
-func checkSend(f *family, r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
+func (f *family) checkSend(r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
 	if v.Code != 0 {
 		return reject(v.Code, v.Text)
 	}
@@ -229,9 +229,9 @@ type sent struct {
 
 // writeSend takes room for jobs that have passed checkSend, and adds them and their idempotency key to
 // a batch.
-func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key dedup.Use) sent {
-	q, now, wall := f.jobs.Open(r), f.Clock.Now(), f.Clock.Wall()
-	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.next(f.domain.Store, len(jobs))}}
+func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key dedup.Use) sent {
+	q, now, wall := f.Jobs.Open(r), f.Clock.Now(), f.Clock.Wall()
+	s := sent{Receipt: rows.Receipt{FirstID: f.domain.ids.Next(f.domain.Store, len(jobs))}}
 	for i := range jobs {
 		job := &jobs[i]
 		if job.options.Extras().KeepIsDefault && !f.domain.Stores(wire.CapJobEndings) {
@@ -259,13 +259,13 @@ func writeSend(f *family, batch *store.Batch, r pattern.Route, jobs []Job, key d
 			f.Store.SetFiles(batch, rows.BodyKey(f.Number, j.ID), job.files)
 		}
 		if first == backlog.Ready && q.Count(backlog.Ready)+q.Count(backlog.Blocked)+q.Count(backlog.Storing) <= shortQueue {
-			f.domain.bodies.put(f.Number, j.ID, job.value)
+			f.Bodies.Put(f.Number, j.ID, job.value)
 		}
 		s.last = j
 	}
 	s.stored = uint64(len(jobs) - len(s.Duplicates))
 	if key.Name != "" {
-		f.idempotency.Write(batch, q.Route.Path(), key, s.Receipt, f.Clock.Now(), clock.Latest(f.Clock, f.Clock.Wall()))
+		f.Idempotency.Write(batch, q.Route.Path(), key, s.Receipt, f.Clock.Now(), clock.Latest(f.Clock, f.Clock.Wall()))
 	}
 	return s
 }
@@ -294,7 +294,7 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 		}
 		if j.State() != backlog.Reserved {
 			f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-			s.replaced = append(s.replaced, remove(f, batch, j, ending{state: wire.QueueJobStateCancelled}))
+			s.replaced = append(s.replaced, f.remove(batch, j, ending{state: wire.QueueJobStateCancelled}))
 		}
 	}
 	return nil, replaced
@@ -310,7 +310,7 @@ func (s sent) publish(f *family) {
 // wait for one that a later send has replaced, and lose its inherited position.
 func (s sent) dropReplaced(f *family) {
 	for _, x := range s.replaced {
-		f.jobs.DropReplaced(x.job)
+		f.Jobs.DropReplaced(x.job)
 		x.publish(f)
 	}
 }
@@ -320,3 +320,7 @@ func (s sent) publishStored() {
 		s.last.Queue.Publish(s.FirstID, s.last, s.stored)
 	}
 }
+
+// shortQueue is the most jobs that a queue has to hand out while its workers keep up. They will then ask for a new body
+// before it has left the cache.
+const shortQueue = 64

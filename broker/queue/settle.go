@@ -46,7 +46,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 	var counts [len(settlementLabels)]int
 	d.Execute(s, call, store.Removing, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
-		q, session := f.jobs.Queue(r.Path()), s.Number()
+		q, session := f.Jobs.Queue(r.Path()), s.Number()
 		var reply wire.QueueSettleReply
 		amends := false
 		for x := range req.Settlements.All() {
@@ -61,9 +61,9 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				changes.removeStub(f, j)
 			}
 			if x.Pause > 0 && j != nil && j.HeldBy(session, x.Token, now) {
-				pauseForHandler(f, j, &x, now)
+				f.pauseForHandler(j, &x, now)
 			}
-			accepted := accepts(j, session, &x, now) && mayComplete(f, j, x.Token)
+			accepted := accepts(j, session, &x, now) && f.mayComplete(j, x.Token)
 			if accepted && (!changes.losesResult(f, j, &x) || j.HeldBy(j.Holder(), x.Token, now)) {
 				changes.write(f, j, &x)
 				counts[x.Outcome]++
@@ -72,12 +72,12 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				counts[staleSettlement]++
 				if x.Outcome == wire.QueueOutcomeComplete {
 					late := history.LateCompletion{Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: x.Result, NoRoom: changes.noRoom}
-					amends = completeLate(f, late) || amends
+					amends = f.completeLate(late) || amends
 				}
 			}
 		}
-		if f.jobs.HasUrgent() {
-			changes.batch = append(changes.batch, throttleRows(f, f.jobs.SaveUrgent)...)
+		if f.Jobs.HasUrgent() {
+			changes.batch = append(changes.batch, f.throttleRows(f.Jobs.SaveUrgent)...)
 		}
 		request, value := f.Hold(s, call), domain.Encode(&reply)
 		awaitsRecords := amends
@@ -138,7 +138,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	}
 	if x.Outcome == wire.QueueOutcomeComplete {
 		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: x.Result, noRoom: c.noRoom}
-		c.removed = append(c.removed, remove(f, &c.batch, j, e))
+		c.removed = append(c.removed, f.remove(&c.batch, j, e))
 		return
 	}
 	f.domain.metrics.ReturnedTotal.Inc()
@@ -163,19 +163,19 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 func (c *settlements) fail(f *family, x fate) {
 	if x.Cancel {
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-		c.removed = append(c.removed, remove(f, &c.batch, x.job, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
+		c.removed = append(c.removed, f.remove(&c.batch, x.job, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
 		return
 	}
 	f.attempts.write(&c.batch, &x)
-	f.jobs.Move(x.job, backlog.Settling)
+	f.Jobs.Move(x.job, backlog.Settling)
 	c.failed = append(c.failed, x)
 }
 
 // countUnconfirmed counts an unconfirmed retry, and makes a dead letter of a waiting job whose last
 // allowed one is stale. A reserved job is left to its holder, who may still complete it.
 func (c *settlements) countUnconfirmed(f *family, j *backlog.Job, x *wire.QueueSettlementView) {
-	f.jobs.CountUnconfirmed(j, x.Token, x.SentAt)
-	if j.State().Waits() && f.jobs.UnconfirmedTooOften(j) {
+	f.Jobs.CountUnconfirmed(j, x.Token, x.SentAt)
+	if j.State().Waits() && f.Jobs.UnconfirmedTooOften(j) {
 		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Unconfirmed, Reason: string(x.Reason), NoRoom: c.noRoom}))
 	}
 }
@@ -186,7 +186,7 @@ func (c *settlements) removeStub(f *family, j *backlog.Job) {
 	if j.Kept() {
 		c.batch.Delete(j.Row(backlog.Reserved, j.Details).Key())
 	}
-	f.jobs.Move(j, backlog.Completing)
+	f.Jobs.Move(j, backlog.Completing)
 	c.removed = append(c.removed, removal{job: j})
 }
 
@@ -207,6 +207,6 @@ func (c *settlements) publish(f *family) {
 		}
 		x.publish(f)
 	}
-	f.flows.Publish(c.steps...)
+	f.Flows.Publish(c.steps...)
 	f.announce()
 }

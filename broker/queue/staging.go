@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -40,7 +41,7 @@ func (d *Domain) Stage(family uint32, fill func(*Staging)) {
 // finish a flow that takes longer than its period (H-21).
 func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool, err error) {
 	f := s.mailbox.Family
-	if job.replace && slices.ContainsFunc(f.jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.hasBegunFlow) {
+	if job.replace && slices.ContainsFunc(f.Jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.hasBegunFlow) {
 		job.replace = false
 	}
 	stored, err = s.add(batch, r, []Job{job})
@@ -67,12 +68,12 @@ func (s *Staging) AddFirst(batch *store.Batch, r pattern.Route, jobs []Job) (add
 }
 
 // Unfinished returns the unfinished jobs of a queue, with those that were added.
-func (s *Staging) Unfinished(r pattern.Route) Unfinished { return unfinished(s.mailbox.Family, r) }
+func (s *Staging) Unfinished(r pattern.Route) Unfinished { return s.mailbox.Family.unfinished(r) }
 
 // AwaitRoom calls wake once, when step jobs of a queue have finished, or any while none is ready.
 // It replaces the queue's earlier call. wake runs under the queue lock, and must take no family's lock.
 func (s *Staging) AwaitRoom(r pattern.Route, step int64, wake func()) {
-	if q := s.mailbox.Family.jobs.Queue(r.Path()); q != nil {
+	if q := s.mailbox.Family.Jobs.Queue(r.Path()); q != nil {
 		q.AwaitRoom(step, wake)
 	}
 }
@@ -82,10 +83,10 @@ func (s *Staging) add(batch *store.Batch, r pattern.Route, jobs []Job) (stored b
 	if f.Paused() {
 		return false, errFanout
 	}
-	if rejection := checkSend(f, r, jobs, dedup.Verdict{}); rejection != nil {
+	if rejection := f.checkSend(r, jobs, dedup.Verdict{}); rejection != nil {
 		return false, errors.New(rejection.Text)
 	}
-	sent := writeSend(f, batch, r, jobs, dedup.Use{})
+	sent := f.writeSend(batch, r, jobs, dedup.Use{})
 	s.sent = append(s.sent, sent)
 	return sent.last != nil, nil
 }
@@ -111,8 +112,8 @@ func (s *Staging) Publish() {
 // Unfinished counts the jobs of a queue that are neither removed nor dead.
 type Unfinished struct{ Jobs, Bytes int64 }
 
-func unfinished(f *family, r pattern.Route) (u Unfinished) {
-	if q := f.jobs.Queue(r.Path()); q != nil {
+func (f *family) unfinished(r pattern.Route) (u Unfinished) {
+	if q := f.Jobs.Queue(r.Path()); q != nil {
 		u.Jobs, u.Bytes = q.Unfinished()
 	}
 	return u
@@ -123,7 +124,7 @@ func (d *Domain) Unfinished(number uint32, r pattern.Route) (u Unfinished) {
 	b := d.Mailbox(number)
 	b.Lock()
 	defer b.Unlock()
-	return unfinished(b.Family, r)
+	return b.Family.unfinished(r)
 }
 
 // IsPaused reports whether an operator has paused a queue. It takes the queue lock.
@@ -131,5 +132,54 @@ func (d *Domain) IsPaused(number uint32, r pattern.Route) bool {
 	b := d.Mailbox(number)
 	b.Lock()
 	defer b.Unlock()
-	return b.Family.jobs.Queue(r.Path()).PausedByOperator()
+	return b.Family.Jobs.Queue(r.Path()).PausedByOperator()
 }
+
+// Occupancy describes the jobs of a queue, with those that were added.
+type Occupancy struct {
+	Unfinished
+	// Fronts counts the unfinished jobs that wait behind no other, and at least one for each group.
+	Fronts      int64
+	DeadLetters int64
+	// GroupWidth is how many jobs of a group may run at once.
+	GroupWidth int64
+}
+
+// Occupancy returns the occupancy of a queue.
+func (s *Staging) Occupancy(r pattern.Route) Occupancy {
+	o := Occupancy{Unfinished: s.Unfinished(r), GroupWidth: 1}
+	if q := s.mailbox.Family.Jobs.Queue(r.Path()); q != nil {
+		o.Fronts = max(o.Jobs-int64(q.Count(backlog.Blocked)), int64(q.Groups()))
+		o.DeadLetters = int64(q.Count(backlog.Dead))
+		o.GroupWidth = max(int64(q.Policy().GroupConcurrency), 1)
+	}
+	return o
+}
+
+// GroupSize returns how many jobs a group has that are due. One that has ended counts until that is
+// durable.
+func (s *Staging) GroupSize(r pattern.Route, group string) int64 {
+	return int64(s.mailbox.Family.Jobs.Queue(r.Path()).GroupSize(group))
+}
+
+// AddBeyondLimits is AddFirst without the limits on queues and their jobs. The caller
+// has a limit of its own.
+func (s *Staging) AddBeyondLimits(batch *store.Batch, r pattern.Route, jobs []Job) (added int, err error) {
+	f := s.mailbox.Family
+	if len(jobs) == 0 {
+		return 0, nil
+	}
+	if f.Paused() {
+		return 0, errFanout
+	}
+	var p plan
+	for i := range jobs {
+		if rejection := p.checkOptions(f, &jobs[i]); rejection != nil {
+			return 0, errors.New(rejection.Text)
+		}
+	}
+	s.sent = append(s.sent, f.writeSend(batch, r, jobs, dedup.Use{}))
+	return len(jobs), nil
+}
+
+var errFanout = errors.New("storage_fanout_jobs_max is reached")

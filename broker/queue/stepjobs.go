@@ -18,7 +18,7 @@ import (
 // The bytes that a page has for a step's jobs, and those of a job beside its path, result and last error.
 var (
 	stepJobsRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.QueueStepJobsReply{HasNext: true}))
-	stepJobFrame = len(domain.Encode(&wire.QueueStepJob{Route: routeText("")}))
+	stepJobFrame = len(domain.Encode(&wire.QueueStepJob{Route: rows.RouteText("")}))
 )
 
 // StepJobs replies with a page of a step's jobs and their results. The session needs the access of
@@ -33,13 +33,13 @@ func (d *Domain) StepJobs(s peer.Session, call peer.Call, r pattern.Route, req w
 		if f.present(s, call, r, req.MessageID) == nil {
 			return
 		}
-		step := f.flows.Node(req.MessageID).Step(name)
+		step := f.Flows.Node(req.MessageID).Step(name)
 		if step == nil {
 			f.ReplyError(s, call, wire.CodeQueueBadRequest, fmt.Sprintf("the job has no step %q", name))
 			return
 		}
 		jobs, reply := pageOfStepJobs(step, req.Start)
-		whenDurable(f, s, call, step.Writing(), func(call peer.Call) { answerStepJobs(f, s, call, step, jobs, reply) })
+		f.whenDurable(s, call, step.Writing(), func(call peer.Call) { f.answerStepJobs(s, call, step, jobs, reply) })
 	})
 }
 
@@ -74,8 +74,8 @@ func pageOfStepJobs(step *flow.Step, start uint32) (jobs []stepJob, reply *wire.
 }
 
 // answerStepJobs authorizes and reads a page and replies, without the lock.
-func answerStepJobs(
-	f *family, s peer.Session, call peer.Call, step *flow.Step, jobs []stepJob, reply *wire.QueueStepJobsReply,
+func (f *family) answerStepJobs(
+	s peer.Session, call peer.Call, step *flow.Step, jobs []stepJob, reply *wire.QueueStepJobsReply,
 ) {
 	var r pattern.Route
 	for i, x := range jobs {
@@ -89,7 +89,7 @@ func answerStepJobs(
 		}
 		item, found, err := x.read(f, r)
 		if !found {
-			answerUnread(f, s, call, step, err)
+			f.answerUnread(s, call, step, err)
 			return
 		}
 		reply.Jobs = append(reply.Jobs, item)
@@ -101,11 +101,11 @@ func (x stepJob) read(f *family, r pattern.Route) (item wire.QueueStepJob, found
 	item = wire.QueueStepJob{Route: r.Text(), ID: x.node.ID, State: x.state}
 	switch {
 	case x.hasResult:
-		row, found, err := readOutcome(f, x.node)
+		row, found, err := f.ReadOutcome(x.node)
 		item.Result = row.Result
 		return item, found, err
 	case x.failure != nil:
-		whole, err := f.stored.WithLastError(x.failure)
+		whole, err := f.Stored.WithLastError(x.failure)
 		item.LastError = whole.LastError
 		return item, err == nil, err
 	}

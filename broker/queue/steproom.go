@@ -36,22 +36,22 @@ func checkStorage(d *Domain, family uint32, h headroom) *domain.Rejection {
 }
 
 // checkQueueBytes rejects a value for a queue that has used up a headroom.
-func checkQueueBytes(f *family, q *backlog.Queue, h headroom) *domain.Rejection {
-	if limit := f.Limits.QueueBytesMax; f.bytesOf(q)-limit > h.of(limit) {
+func (f *family) checkQueueBytes(q *backlog.Queue, h headroom) *domain.Rejection {
+	if limit := f.Limits.QueueBytesMax; f.BytesOf(q)-limit > h.of(limit) {
 		return full("queue_bytes_max", "queue", q.Count(backlog.Dead))
 	}
 	return nil
 }
 
 // checkStepRoom rejects a step without jobs for which there is no room.
-func checkStepRoom(f *family, j *backlog.Job, name string, valueBytes int) *domain.Rejection {
-	q, index := j.Queue, f.flows.Node(j.ID).Charge(name)
+func (f *family) checkStepRoom(j *backlog.Job, name string, valueBytes int) *domain.Rejection {
+	q, index := j.Queue, f.Flows.Node(j.ID).Charge(name)
 	if index > 0 &&
-		(f.indexBytes()+index > f.Limits.QueueIndexBytesMax || exceedsShare(f, q.Route.Path(), index, 2*dedup.ShareFactor)) {
-		return full("queue_index_bytes_max", "family", f.jobs.Totals().Jobs[backlog.Dead])
+		(f.IndexBytes()+index > f.Limits.QueueIndexBytesMax || f.ExceedsShare(q.Route.Path(), index, 2*dedup.ShareFactor)) {
+		return full("queue_index_bytes_max", "family", f.Jobs.Totals().Jobs[backlog.Dead])
 	}
 	if valueBytes > 0 {
-		return checkQueueBytes(f, q, forValue)
+		return f.checkQueueBytes(q, forValue)
 	}
 	return nil
 }
@@ -69,14 +69,14 @@ func checkStepStorage(d *Domain, family uint32) stepStorage {
 
 // beginStep handles the read that precedes a step's function. It rejects that read if the value might not be
 // stored, because every retry would then repeat the function's effect.
-func beginStep(f *family, j *backlog.Job, name string, storage stepStorage) *domain.Rejection {
-	n := f.flows.Node(j.ID)
+func (f *family) beginStep(j *backlog.Job, name string, storage stepStorage) *domain.Rejection {
+	n := f.Flows.Node(j.ID)
 	if j.State() != backlog.Reserved || n.Step(name) != nil {
 		return nil
 	}
-	if rejection := checkNewStep(f, j, name, 0); rejection != nil {
+	if rejection := f.checkNewStep(j, name, 0); rejection != nil {
 		// Concurrent steps are all rejected, and the handler may fail with the error of any.
-		j.Note(func(run *backlog.Run) { run.Fatal = textTooManySteps(f, j) })
+		j.Note(func(run *backlog.Run) { run.Fatal = f.textTooManySteps(j) })
 		return rejection
 	}
 	if j.Extras().Unique != "" {
@@ -86,5 +86,5 @@ func beginStep(f *family, j *backlog.Job, name string, storage stepStorage) *dom
 	if len(n.Steps()) == 0 && j.Depth() == 0 {
 		h, noStorage = forFirstStep, storage.first
 	}
-	return cmp.Or(checkQueueBytes(f, j.Queue, h), checkStepRoom(f, j, name, 0), noStorage)
+	return cmp.Or(f.checkQueueBytes(j.Queue, h), f.checkStepRoom(j, name, 0), noStorage)
 }

@@ -38,9 +38,9 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		if j == nil {
 			return
 		}
-		steps, rejection := selectSteps(f.flows.Node(req.MessageID), &req)
+		steps, rejection := selectSteps(f.Flows.Node(req.MessageID), &req)
 		if rejection == nil && req.HasName {
-			rejection = beginStep(f, j, string(req.Name), storage)
+			rejection = f.beginStep(j, string(req.Name), storage)
 		}
 		if rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
@@ -48,8 +48,8 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		}
 		reply := pageOfSteps(steps, now)
 		steps = slices.Clone(steps[:len(reply.Steps)])
-		whenDurable(f, s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
-			answerSteps(f, s, call, steps, reply)
+		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
+			f.answerSteps(s, call, steps, reply)
 		})
 	})
 }
@@ -88,14 +88,14 @@ func pageOfSteps(steps []*flow.Step, now clock.Instant) *wire.QueueStepsReply {
 }
 
 // answerSteps reads the values of a page and replies, without the lock.
-func answerSteps(f *family, s peer.Session, call peer.Call, steps []*flow.Step, reply *wire.QueueStepsReply) {
+func (f *family) answerSteps(s peer.Session, call peer.Call, steps []*flow.Step, reply *wire.QueueStepsReply) {
 	for i, step := range steps {
 		if !reply.Steps[i].HasValue {
 			continue
 		}
-		value, found, err := readStepValue(f, step)
+		value, found, err := f.ReadStepValue(step)
 		if !found {
-			answerUnread(f, s, call, step, err)
+			f.answerUnread(s, call, step, err)
 			return
 		}
 		reply.Steps[i].Value = value

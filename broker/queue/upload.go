@@ -34,10 +34,10 @@ func sendUploaded(
 	}
 	// An idempotency key or a step outlasts the upload of its original, and a resend must still succeed.
 	d.Execute(s, call, store.Removing, len(r.Text()), func(f *family, _ clock.Instant) {
-		if v := checkIdempotency(f, r, key); v.Resent {
-			answerResend(f, f.Hold(s, call), v.Receipt, within)
+		if v := f.checkIdempotency(r, key); v.Resent {
+			f.answerResend(f.Hold(s, call), v.Receipt, within)
 		} else if parent != nil && parent.check(f, 0) == nil && parent.existing != nil {
-			answerResend(f, f.Hold(s, call), parent.receipt(0), within)
+			f.answerResend(f.Hold(s, call), parent.receipt(0), within)
 		} else {
 			f.ReplyError(s, call, code, text)
 		}

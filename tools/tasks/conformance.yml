@@ -161,11 +161,11 @@ tasks:
     env: {FITZ_LANGUAGES: all}
     cmds:
       - go run ./tools/cmd/sdktest --build all
-      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
+      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance ./broker/cmd/fitzd
       - sh codegen/testdata/one-edit/run.sh
 
   sdk:one-edit:short:
     desc: Check that options and domains added to a copy of the spec reach the Go SDK without an edit of it
     cmds:
-      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
+      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance ./broker/cmd/fitzd
       - sh codegen/testdata/one-edit/run.sh short

@@ -12,14 +12,11 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/internal/host"
 	"github.com/fitzwire/fitz/broker/lease"
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/revocation"
 	"github.com/fitzwire/fitz/broker/session"
-	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // admin returns the admin interface of a listener.
@@ -32,17 +29,9 @@ func (in *instance) admin(d *host.Door) http.Handler {
 	o.Families = admin.Families{Manager: in.familyManager, Describe: in.tenant}
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
-		Retention: in.stream.Settings,
-		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,
-		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll,
-		Cancel: in.queue.CancelWaiting, Consumers: in.consumer.Consumers,
-		Jobs: admin.JobControl{
-			SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished,
-			CancelAndFree: ofChosen(in.queue, queue.CancelAndFree), PurgeAndFree: in.purgeAndFree, RecentJob: in.recentJob,
-		},
-		Steering: steering(in.queue),
-		Flows:    flows(in.queue),
+		Retention: in.stream.Settings, Schedules: in.schedule.Schedules, Consumers: in.consumer.Consumers,
 	}
+	o.Queue = in.queue.Admin()
 	return in.adminHandler(o)
 }
 
@@ -78,29 +67,6 @@ func (in *instance) page(l config.Listener) admin.Page {
 		in.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
 		return nil
 	}}
-}
-
-func (in *instance) setPolicy(
-	ctx context.Context, family uint32, r pattern.Route, change wire.QueueConfigureRequest,
-) error {
-	return markInvalid(in.queue.SetPolicy(ctx, family, r, change))
-}
-
-func (in *instance) recentJob(family uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
-	return queue.RecentJob(in.queue, family, r, id)
-}
-
-func (in *instance) purgeAndFree(ctx context.Context, family uint32, r pattern.Route) (adminapi.Changed, error) {
-	return queue.PurgeAndFree(ctx, in.queue, family, r)
-}
-
-// heldGroups fails while the store is not open, because its queues would look empty.
-func (in *instance) heldGroups(family uint32, r pattern.Route, limit int) ([]adminapi.HeldGroup, error) {
-	if err := in.queue.Available(store.Reading); err != nil {
-		return nil, err
-	}
-	groups, _ := in.queue.HeldGroups(family, r, limit)
-	return groups, nil
 }
 
 // revoke stores a revocation, and then closes the sessions that it covers.

@@ -7,7 +7,6 @@ import (
 	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/internal/overview"
-	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/session"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -19,7 +18,7 @@ import (
 func (in *instance) console() admin.Console {
 	return admin.Console{
 		Overview: in.overview, History: in.history.After, Sessions: in.sessions, Holdings: in.holdings,
-		RPCRoutes: in.rpc.Routes, Keys: in.kv.Keys, Messages: in.queue.Messages, Records: in.stream.Records,
+		RPCRoutes: in.rpc.Routes, Keys: in.kv.Keys, Records: in.stream.Records,
 		Connectors: in.connectors,
 	}
 }
@@ -29,7 +28,7 @@ func (in *instance) overview() adminapi.Overview {
 		Status: in.Status(), Vault: in.host.Vault.Statuses(), Now: in.host.Clock.Wall(),
 		Rejected:        in.host.Files.Rejections(),
 		WithDeadLetters: in.queue.FamiliesWithDeadLetters(), Failing: in.queue.FailingQueues(),
-		Stranded: in.queue.StrandedQueues(), Stalled: queue.StalledQueues(in.queue), Gapped: queue.GappedQueues(in.queue),
+		Stranded: in.queue.StrandedQueues(), Stalled: in.queue.StalledQueues(), Gapped: in.queue.GappedQueues(),
 		Usage: func(family uint32, use func(name string, used, limit int64)) {
 			for _, d := range in.inspected() {
 				d.Usage(family, use)

@@ -2,7 +2,7 @@
 # Run by ./task sdk:one-edit in the root of the source tree, which it does not change. It edits the spec in a copy,
 # generates, builds the SDKs and their drivers there, and lets the conformance suite use everything that is new.
 #
-# With the argument "short" it tests only the Go SDK, and only toolkit.patch and the new domain.
+# With the argument "short" it tests only the Go SDK, and only toolkit.patch, stored.patch and the new domain.
 set -eu
 form=${1:-full}
 root=$PWD
@@ -19,7 +19,7 @@ fail() {
 
 # apply NAME FOLDERS applies a patch that may touch only the folders that match a regular expression.
 apply() {
-  if git apply --numstat "$edits/$1" | cut -f3 | grep -vE "^($2)/"; then
+  if git apply --numstat "$edits/$1" | cut -f3 | grep -vE "^($2)(/|$)"; then
     fail "$1 may touch only $2"
   fi
   git apply --stat --apply "$edits/$1"
@@ -36,6 +36,13 @@ quick() {
 check_codec() {
   quick test -vet=off -short -run 'Annotate|RestrictTo' ./codegen/golang/wiretest
   quick test -vet=off -run '^TestGo(Decodes|Encodes)$' ./conformance/vectors
+}
+
+# check_stored upgrades a cluster of the unchanged broker, and follows the option and the setting of stored.patch.
+check_stored() {
+  mkdir internal/storedtest
+  cp "$edits/stored_test.go" internal/storedtest/
+  quick test -vet=off -count 1 ./internal/storedtest -old "$programs/fitzd" -new "$copy/.task/fitzd"
 }
 
 # conform SCENARIOS FLAGS... runs the golden vectors and some scenarios, each of which must have cases.
@@ -71,21 +78,25 @@ git add sdk-templates
 # A domain in the spec alone, with signed and real numbers, nullable options, a long poll, a subscription and later fields; fields
 # in job_options; and a domain with a handler, as a user would add it.
 apply toolkit.patch spec
+# A job option and a queue setting in a new data format.
+apply stored.patch 'spec|broker/store/format.go'
 "$programs/fitzgen" new domain counter
 scenarios=METHOD-CALLS,METHOD-ERRORS,METHOD-LONG-POLLS,METHOD-SUBSCRIPTIONS,METHOD-CAPABILITIES
 scenarios=$scenarios,METHOD-JOB-BATCHES,METHOD-JOB-COMMITS,METHOD-JOB-OUTBOX,CLIENT-IN-FLIGHT,COUNTER-SDK,COUNTER-BROKER
 
 if [ "$form" = short ]; then
   "$programs/fitzgen" gen >/dev/null
-  quick build -o .task/ ./broker/cmd/fitzd-test ./generated/go/fitz/cmd/fitz-driver
+  quick build -o .task/ ./broker/cmd/fitzd ./broker/cmd/fitzd-test ./generated/go/fitz/cmd/fitz-driver
   check_codec
+  check_stored
   conform "$scenarios" --driver "'$copy/.task/fitz-driver'"
 else
   # A whole feature: an operation with two options and a paged list of structs, and an option on ENQUEUE.
   apply census.patch 'spec|broker'
   "$programs/fitzgen" gen >/dev/null
-  quick build -o .task/ ./broker/cmd/fitzd-test
+  quick build -o .task/ ./broker/cmd/fitzd ./broker/cmd/fitzd-test
   check_codec
+  check_stored
 
   # Every kind of field, and a method in every domain, but no handlers. The Go test kit contains the broker, which would
   # not compile without them, so dispatch stays as it is.

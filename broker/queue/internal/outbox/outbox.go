@@ -1,4 +1,4 @@
-// Package outbox takes the endings of a family's jobs to their streams (job-endings.md).
+// Package outbox takes the endings of a family's jobs to their streams (queue-endings.md).
 //
 // A job ends under the queue lock, which follows the stream lock, and its stream may have an open
 // append session. So the batch that ends a job only stores the ending as a row. A second batch deletes

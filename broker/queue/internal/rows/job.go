@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"errors"
 	"math"
 	"unicode/utf8"
 
@@ -232,3 +233,22 @@ func ValidPath(path string) bool {
 	_, valid := domain.RouteOf(&route.Queue, path)
 	return valid
 }
+
+// CheckHeaders returns why a delivery could not carry the headers, or nil.
+func CheckHeaders(headers []wire.QueueHeader) error {
+	if len(headers) > bounds.QueueHeadersMax || domain.HeaderBytes(headers) > bounds.QueueHeadersBytesMax {
+		return errors.New("the headers exceed queue_headers_max or queue_headers_bytes_max")
+	}
+	for _, h := range headers {
+		switch {
+		case len(h.Key) > bounds.QueueHeaderNameBytesMax:
+			return errors.New("a header name exceeds queue_header_name_bytes_max")
+		case !utf8.ValidString(h.Key) || !utf8.ValidString(h.Value):
+			return errors.New("a header is not valid UTF-8")
+		}
+	}
+	return domain.CheckHeaderNames(headers)
+}
+
+// RouteText returns the route of the queue with a path.
+func RouteText(path string) string { return route.Queue.Scheme + "://" + path }

@@ -1,14 +1,16 @@
-package queue
+package view
 
 import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 )
 
 // FamiliesWithDeadLetters returns the numbers of the families that have dead letters, in ascending order.
-func (d *Domain) FamiliesWithDeadLetters() (numbers []uint32) {
-	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Jobs[backlog.Dead] > 0 }) {
+func (v *View[F]) FamiliesWithDeadLetters() (numbers []uint32) {
+	for _, f := range v.familiesWhere(func(t *backlog.Totals) bool { return t.Jobs[backlog.Dead] > 0 }) {
 		numbers = append(numbers, f.Number)
 	}
 	return numbers
@@ -23,10 +25,10 @@ type Failing struct {
 }
 
 // FailingQueues returns an entry for each family with a queue whose attempts all fail, in ascending order.
-func (d *Domain) FailingQueues() (all []Failing) {
-	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Failing > 0 }) {
+func (v *View[F]) FailingQueues() (all []Failing) {
+	for _, f := range v.familiesWhere(func(t *backlog.Totals) bool { return t.Failing > 0 }) {
 		found := Failing{Family: f.Number}
-		eachQueue(d, f.Number, func(q *backlog.Queue) {
+		v.eachQueue(f.Number, func(q *backlog.Queue) {
 			if q.Failing() {
 				found.Queues++
 			}
@@ -41,7 +43,8 @@ func (d *Domain) FailingQueues() (all []Failing) {
 	return all
 }
 
-func logStranded(f *family, q *backlog.Queue, p domain.Payload) {
+// LogStranded warns of the ready jobs with a payload that no connected worker can take. The caller holds the lock.
+func LogStranded(f *state.Family, q *backlog.Queue, p domain.Payload) {
 	count := q.Lane(p).Len()
 	f.Then(func() {
 		f.Log.Warn("no connected consumer can take these jobs", "family", f.Number, "route", q.Route.Text(), "count", count,
@@ -68,10 +71,10 @@ type Stranded struct {
 
 // StrandedQueues returns an entry for each family with jobs that no connected worker can
 // take, in ascending order.
-func (d *Domain) StrandedQueues() (all []Stranded) {
-	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.ReadyWith != [domain.Payloads]uint64{} }) {
+func (v *View[F]) StrandedQueues() (all []Stranded) {
+	for _, f := range v.familiesWhere(func(t *backlog.Totals) bool { return t.ReadyWith != [domain.Payloads]uint64{} }) {
 		found := Stranded{Family: f.Number}
-		eachQueue(d, f.Number, found.add)
+		v.eachQueue(f.Number, found.add)
 		if found.Queues > 0 {
 			all = append(all, found)
 		}
@@ -91,4 +94,31 @@ func (s *Stranded) add(q *backlog.Queue) {
 		}
 	}
 	s.Queues += min(lanes, 1)
+}
+
+// Gapped describes the queues of one family with a recent gap in their endings.
+type Gapped struct {
+	rows.Gaps // of the queue with the latest one
+	Route     string
+	Family    uint32
+	Queues    int
+}
+
+// GappedQueues returns an entry for each family with such a queue, in ascending order.
+func (v *View[F]) GappedQueues() (all []Gapped) {
+	for _, f := range v.familiesWhere(nil) {
+		found := Gapped{Family: f.Number}
+		v.eachQueue(f.Number, func(q *backlog.Queue) {
+			if g := f.Outbox.Gaps(q.Route.Path()); isRecentGap(f, g) {
+				found.Queues++
+				if g.AtMs >= found.AtMs {
+					found.Gaps, found.Route = g, q.Route.Text()
+				}
+			}
+		})
+		if found.Queues > 0 {
+			all = append(all, found)
+		}
+	}
+	return all
 }

@@ -1,8 +1,9 @@
-package queue
+package index
 
 import (
 	"bytes"
 	"cmp"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -25,7 +26,7 @@ import (
 type Mirror struct {
 	limits   *bounds.Limits
 	clock    clock.Clock
-	ids      ids
+	ids      IDs
 	families map[uint32]*mirroredFamily
 	// skipped are the families that have not served at some time. The takeover reads those that serve again from the store.
 	skipped map[uint32]bool
@@ -33,7 +34,7 @@ type Mirror struct {
 }
 
 type mirroredFamily struct {
-	index
+	Index
 	// These are in no wheel.
 	suspended   backlog.Jobs
 	expiredKeys map[*dedup.Key]bool
@@ -47,7 +48,7 @@ func Mirrored(op store.Op) bool {
 	if op.Verb == store.Delete && len(op.Key) > 0 && store.Table(op.Key[0]) == store.QueueRecords {
 		return true // a record is counted by its small expiry entry, whose deletion does not name the queue
 	}
-	return slices.ContainsFunc(indexedTables, func(t store.Table) bool {
+	return slices.ContainsFunc(tables, func(t store.Table) bool {
 		if op.Verb == store.DeleteRange {
 			return bytes.Compare(op.Key, []byte{byte(t) + 1}) < 0 && bytes.Compare(op.Value, []byte{byte(t)}) > 0
 		}
@@ -63,9 +64,9 @@ func NewMirror(limits *bounds.Limits, c clock.Clock) *Mirror {
 }
 
 // loader reads both clocks at one moment. A pause between the two readings would shift deadlines.
-func (x *Mirror) loader() loader {
+func (x *Mirror) loader() Loader {
 	for {
-		if l := (loader{ids: &x.ids, now: x.clock.Now(), wall: x.clock.Wall()}); x.clock.Now().Sub(l.now) < time.Millisecond {
+		if l := (Loader{ids: &x.ids, now: x.clock.Now(), wall: x.clock.Wall()}); x.clock.Now().Sub(l.now) < time.Millisecond {
 			return l
 		}
 	}
@@ -81,7 +82,7 @@ func (x *Mirror) Load(from store.Source, cancelled func() bool) error {
 		x.skipped[number] = !state.Serves()
 	}
 	l := x.loader()
-	for _, t := range indexedTables {
+	for _, t := range tables {
 		failed := from.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(key, value []byte) bool {
 			err = x.change(store.Op{Verb: store.Set, Key: key, Value: value}, l)
 			return err == nil && !cancelled()
@@ -106,7 +107,7 @@ func (x *Mirror) Apply(ops []store.Op) error {
 }
 
 // change follows one operation. A range of these tables is deleted only in a family that does not serve.
-func (x *Mirror) change(op store.Op, l loader) error {
+func (x *Mirror) change(op store.Op, l Loader) error {
 	k := store.Split(op.Key)
 	if op.Suspends() {
 		x.skipped[k.Family] = true
@@ -127,16 +128,16 @@ func (x *Mirror) change(op store.Op, l loader) error {
 	}
 	f := x.families[k.Family]
 	if f == nil {
-		f = &mirroredFamily{index: newIndex(k.Family, x.limits, x.clock, &x.ids), expiredKeys: map[*dedup.Key]bool{}}
-		f.jobs.Env.Mirror = true
+		f = &mirroredFamily{Index: New(k.Family, x.limits, x.clock, &x.ids), expiredKeys: map[*dedup.Key]bool{}}
+		f.Jobs.Env.Mirror = true
 		x.families[k.Family] = f
 	}
 	if id, _ := k.Number(); t == store.QueueMessages {
-		l.overwritten = f.jobs.Queue(k.Name).Find(id)
+		l.overwritten = f.Jobs.Queue(k.Name).Find(id)
 	}
 	touched := f.forget(t, k, op.Verb == store.Delete)
 	if op.Verb != store.Delete {
-		j, valid := l.add(&f.index, t, k, op.Value)
+		j, valid := l.Add(&f.Index, t, k, op.Value)
 		if !valid {
 			return store.Damage(op.Key)
 		}
@@ -148,7 +149,7 @@ func (x *Mirror) change(op store.Op, l loader) error {
 		}
 	}
 	if touched != nil { // a start has no empty queues without a policy
-		f.jobs.DropIfIdle(touched)
+		f.Jobs.DropIfIdle(touched)
 	}
 	x.endStep(f)
 	return nil
@@ -156,26 +157,26 @@ func (x *Mirror) change(op store.Op, l loader) error {
 
 // endStep follows a change of a family. Nobody waits for the jobs that have become ready.
 func (x *Mirror) endStep(f *mirroredFamily) {
-	f.jobs.TakeReadied(func(*backlog.Queue) {})
-	x.due = min(x.due, f.wheel.Next())
+	f.Jobs.TakeReadied(func(*backlog.Queue) {})
+	x.due = min(x.due, f.Wheel.Next())
 }
 
 // forget removes what the index has of a row that is replaced or deleted. It returns the queue of a
 // job or a policy.
 func (f *mirroredFamily) forget(t store.Table, k store.Key, deleted bool) *backlog.Queue {
-	switch q := f.jobs.Queue(k.Name); {
+	switch q := f.Jobs.Queue(k.Name); {
 	case t == store.QueueThrottles:
-		f.jobs.LoadThrottle(rows.Throttle{Path: k.Name, Group: k.Suffix})
+		f.Jobs.LoadThrottle(rows.Throttle{Path: k.Name, Group: k.Suffix})
 	case t == store.QueueSteps && deleted:
 		ref, _ := rows.DecodeStepRef(k)
-		f.flows.ForgetStep(ref)
+		f.Flows.ForgetStep(ref)
 	case t == store.QueueOutcomes && deleted:
 		id, _ := k.Number()
-		f.flows.ForgetOutcome(id)
+		f.Flows.ForgetOutcome(id)
 	case t == store.QueueKeys:
-		delete(f.expiredKeys, f.idempotency.Forget(k.Name, k.Suffix))
+		delete(f.expiredKeys, f.Idempotency.Forget(k.Name, k.Suffix))
 	case t == store.QueueRecords: // which is set once and deleted once
-		f.records.Drop(k.Name)
+		f.Records.Drop(k.Name)
 	case t == store.QueuePolicies && q != nil && deleted:
 		q.SetPolicy(rows.Policy{})
 		return q
@@ -183,10 +184,10 @@ func (f *mirroredFamily) forget(t store.Table, k store.Key, deleted bool) *backl
 		id, _ := k.Number()
 		if j := q.Find(id); j != nil {
 			f.suspended.Delete(id)
-			f.jobs.Move(j, backlog.Gone)
+			f.Jobs.Move(j, backlog.Gone)
 		}
 		if deleted {
-			f.flows.LoadJob(id, nil)
+			f.Flows.LoadJob(id, nil)
 		}
 		return q
 	}
@@ -200,7 +201,7 @@ func (x *Mirror) Due() clock.Instant { return x.due }
 func (x *Mirror) Advance(now clock.Instant) {
 	x.due = clock.Never
 	for _, f := range x.families {
-		for item := range f.wheel.Expired(now, math.MaxInt) {
+		for item := range f.Wheel.Expired(now, math.MaxInt) {
 			switch item := item.(type) {
 			case *dedup.Key:
 				f.expiredKeys[item] = true
@@ -219,16 +220,16 @@ func (f *mirroredFamily) expire(j *backlog.Job, now clock.Instant) {
 	case j.State() == backlog.Dead:
 		f.suspend(j)
 	case j.Expired(now):
-		f.jobs.Move(j, backlog.Delayed) // out of reach, as at a start
+		f.Jobs.Move(j, backlog.Delayed) // out of reach, as at a start
 		f.suspend(j)
 	default:
-		f.jobs.MakeDue(j)
+		f.Jobs.MakeDue(j)
 	}
-	f.flows.Observe(j)
+	f.Flows.Observe(j)
 }
 
 func (f *mirroredFamily) suspend(j *backlog.Job) {
-	f.wheel.Remove(j)
+	f.Wheel.Remove(j)
 	f.suspended.Set(j.ID, j)
 }
 
@@ -237,42 +238,30 @@ func (f *mirroredFamily) suspend(j *backlog.Job) {
 func (f *mirroredFamily) resume(now clock.Instant) {
 	for _, j := range f.suspended.Scan {
 		if j.State().Held() {
-			f.wheel.Set(j, now.Add(domain.Ms(j.HoldMs)))
+			f.Wheel.Set(j, now.Add(domain.Ms(j.HoldMs)))
 		} else {
-			f.wheel.Set(j, 0)
+			f.Wheel.Set(j, 0)
 		}
 	}
 	for _, k := range slices.SortedFunc(maps.Keys(f.expiredKeys), dedup.Compare) {
-		f.wheel.Add(k)
+		f.Wheel.Add(k)
 	}
 }
 
-// handOver moves the index into a domain. Its time grows with the queues, the stored pauses and buckets
-// and what is suspended, not with the jobs.
-func (x *Mirror) handOver(d *Domain) error {
-	now := d.Clock.Now()
-	x.Advance(now)
-	for _, number := range slices.Sorted(maps.Keys(x.families)) {
-		from, f := x.families[number], d.Mailbox(number).Family
-		from.resume(now)
-		f.Do(func() {
-			from.jobs.Env, from.idempotency.Limits = f.jobs.Env, f.Limits
-			f.install(from.index)
-			for _, q := range f.jobs.Queues().All {
-				q.EmptyBucket()
-			}
-			f.jobs.StartLimiters(d.Store.CounterFloor())
-			x.endStep(from)
-			f.sweeper.Schedule()
-			f.attempts.cancelSuperseded()
-		})
-	}
-	for number, skipped := range x.skipped {
-		if skipped && d.Store.For(number).State().Serves() {
-			if err := d.LoadFamily(number); err != nil {
-				return err
+// HandOver yields the index of each family for a new leader, in ascending order, and ends the use of the mirror. Its
+// time grows with what is suspended, not with the jobs.
+func (x *Mirror) HandOver(now clock.Instant) iter.Seq2[uint32, Index] {
+	return func(yield func(uint32, Index) bool) {
+		x.Advance(now)
+		for _, number := range slices.Sorted(maps.Keys(x.families)) {
+			f := x.families[number]
+			f.resume(now)
+			if !yield(number, f.Index) {
+				return
 			}
 		}
 	}
-	return d.loadOutboxes(d.Store.Serving(), func(number uint32) bool { return !x.skipped[number] })
 }
+
+// Skipped is true for the families that HandOver leaves out, because they have not served at some time.
+func (x *Mirror) Skipped() map[uint32]bool { return x.skipped }

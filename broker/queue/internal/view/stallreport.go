@@ -1,4 +1,4 @@
-package queue
+package view
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -49,7 +50,7 @@ func suspensionNote(q *backlog.Queue, s wire.QueueStall) string {
 }
 
 // heldSlot returns the number of a queue's held slots, and the oldest if there is one.
-func heldSlot(f *family, q *backlog.Queue) (count uint64, oldest wire.QueueHeldSlot) {
+func heldSlot(f *state.Family, q *backlog.Queue) (count uint64, oldest wire.QueueHeldSlot) {
 	count, slot := q.HeldSlots()
 	if count == 0 {
 		return 0, oldest
@@ -62,7 +63,7 @@ func heldSlot(f *family, q *backlog.Queue) (count uint64, oldest wire.QueueHeldS
 }
 
 // addStalls adds the ages and their causes to the reply of an INFO.
-func addStalls(reply *wire.QueueInfoReply, f *family, q *backlog.Queue) {
+func addStalls(reply *wire.QueueInfoReply, f *state.Family, q *backlog.Queue) {
 	x := diagnose(f, q)
 	reply.Oldest = uint64(oldestAge(q, f.Clock.Wall()).Milliseconds())
 	reply.HasOldest = reply.Ready+q.Count(backlog.Blocked) > 0
@@ -72,8 +73,9 @@ func addStalls(reply *wire.QueueInfoReply, f *family, q *backlog.Queue) {
 	reply.HasHeldSlots, reply.HasHeldSlot = reply.HeldSlots > 0, reply.HeldSlots > 0
 }
 
-// describeStalls is addStalls for the admin interface, and returns how many workers it has walked.
-func describeStalls(item *adminapi.Queue, f *family, q *backlog.Queue) (walked int) {
+// describeStalls adds the stalls and the oldest held slot to an item of the list of queues. It returns how many
+// workers it has walked.
+func describeStalls(item *adminapi.Queue, f *state.Family, q *backlog.Queue) (walked int) {
 	x := diagnose(f, q)
 	var sentences []string
 	for s := range x.combined().all {
@@ -102,13 +104,13 @@ type Stalled struct {
 }
 
 // StalledQueues returns an entry for each cause in each family, in ascending order of the families.
-func StalledQueues(d *Domain) (all []Stalled) {
+func (v *View[F]) StalledQueues() (all []Stalled) {
 	mayStall := func(t *backlog.Totals) bool {
 		return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked]+t.Jobs[backlog.Reserved]+t.Jobs[backlog.Stub] > 0
 	}
-	for _, f := range familiesWhere(d, mayStall) {
+	for _, f := range v.familiesWhere(mayStall) {
 		var byCause [stallCauses]Stalled
-		visitQueues(d, f.Number, func(f *family, q *backlog.Queue) int {
+		v.visitQueues(f.Number, func(f *state.Family, q *backlog.Queue) int {
 			x := diagnose(f, q)
 			for s := range x.combined().all {
 				found := &byCause[s.Cause]
@@ -130,12 +132,12 @@ func StalledQueues(d *Domain) (all []Stalled) {
 }
 
 // sampleStalls sets the gauge of every cause.
-func sampleStalls(d *Domain) {
+func (v *View[F]) sampleStalls() {
 	var queues [stallCauses]int
-	for _, found := range StalledQueues(d) {
+	for _, found := range v.StalledQueues() {
 		queues[found.Stall.Cause] += found.Queues
 	}
 	for cause, n := range queues {
-		d.metrics.Stalled.WithLabelValues(wire.QueueStallCause(cause).String()).Set(float64(n))
+		v.metrics.Stalled.WithLabelValues(wire.QueueStallCause(cause).String()).Set(float64(n))
 	}
 }

@@ -1,4 +1,4 @@
-package queue
+package view
 
 import (
 	"time"
@@ -6,6 +6,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -48,13 +49,13 @@ type diagnosis struct {
 	ready, blocked stalls
 	walked         int // workers
 
-	family  *family
+	family  *state.Family
 	queue   *backlog.Queue
 	nowMs   int64
 	stallMs uint64
 }
 
-func diagnose(f *family, q *backlog.Queue) diagnosis {
+func diagnose(f *state.Family, q *backlog.Queue) diagnosis {
 	x := diagnosis{family: f, queue: q, nowMs: f.Clock.Wall().UnixMilli(), stallMs: uint64(f.Limits.QueueStallMs)}
 	for p := range domain.Payloads {
 		if l := q.Lane(p); l != nil {
@@ -106,7 +107,7 @@ func (x *diagnosis) examineLane(l *backlog.Lane, p domain.Payload) {
 		note(cause)
 		return
 	}
-	asked, walked := x.family.workers.HasWorker(q.Route)
+	asked, walked := x.family.Matcher.HasWorker(q.Route)
 	x.walked += walked
 	served := false
 	switch {

@@ -1,4 +1,4 @@
-package queue
+package view
 
 import (
 	"slices"
@@ -7,30 +7,30 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
-	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 // Status is part of domain.Domain.
-func (d *Domain) Status(status *adminapi.Status) {
+func (v *View[F]) Status(status *adminapi.Status) {
 	s := &status.Queue
-	for _, b := range d.All {
-		f, totals := b.Family, b.Family.jobs.Totals()
-		addSuspended(&s.Suspended, f.flows.AllWaits())
-		s.Queues, s.Subscriptions = s.Queues+uint64(f.jobs.Queues().Len()), s.Subscriptions+uint64(f.Len())
+	for _, b := range v.families.All {
+		f, totals := b.Family.State(), b.Family.State().Jobs.Totals()
+		addSuspended(&s.Suspended, f.Flows.AllWaits())
+		s.Queues, s.Subscriptions = s.Queues+uint64(f.Jobs.Queues().Len()), s.Subscriptions+uint64(f.Len())
 		s.Ready, s.Delayed = s.Ready+totals.Jobs[backlog.Ready], s.Delayed+totals.Jobs[backlog.Delayed]
 		s.Reserved, s.Dead = s.Reserved+totals.Jobs.Inflight(), s.Dead+totals.Jobs[backlog.Dead]
-		s.Blocked, s.Paused, s.Parked = s.Blocked+totals.Jobs.Blocked(), s.Paused+totals.Paused, s.Parked+f.workers.Parked()
+		s.Blocked, s.Paused, s.Parked = s.Blocked+totals.Jobs.Blocked(), s.Paused+totals.Paused, s.Parked+f.Matcher.Parked()
 	}
 }
 
 // Sample is part of domain.Domain.
-func (d *Domain) Sample() {
+func (v *View[F]) Sample() {
 	var status adminapi.Status
-	d.Status(&status)
-	m, s := d.metrics, status.Queue
+	v.Status(&status)
+	m, s := v.metrics, status.Queue
 	m.Queues.Set(float64(s.Queues))
 	m.Parked.Set(float64(s.Parked))
 	m.Paused.Set(float64(s.Paused))
@@ -44,10 +44,10 @@ func (d *Domain) Sample() {
 	}
 	var kept, failing, largeBodies, attachments, pausedGroups, deadHeld uint64
 	var idempotencyKeys, records int64
-	for _, b := range d.All {
-		totals := b.Family.jobs.Totals()
-		ordinary, long := b.Family.idempotency.Counts()
-		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+b.Family.records.Len()
+	for _, b := range v.families.All {
+		totals := b.Family.State().Jobs.Totals()
+		ordinary, long := b.Family.State().Idempotency.Counts()
+		idempotencyKeys, records = idempotencyKeys+ordinary+long, records+b.Family.State().Records.Len()
 		kept, failing = kept+totals.Kept, failing+totals.Failing
 		pausedGroups, deadHeld = pausedGroups+totals.PausedGroups, deadHeld+totals.HeldGroups[backlog.BehindDeadLetter]
 		largeBodies += totals.ReadyWith[domain.LargeBody]
@@ -62,46 +62,31 @@ func (d *Domain) Sample() {
 	m.ReadyWithFiles.WithLabelValues(payloadLabels[domain.LargeBody]).Set(float64(largeBodies))
 	m.ReadyWithFiles.WithLabelValues(payloadLabels[domain.Attachment]).Set(float64(attachments))
 	var oldest float64
-	now := d.Clock.Wall()
-	for _, f := range familiesWhere(d, func(t *backlog.Totals) bool { return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked] > 0 }) {
-		eachQueue(d, f.Number, func(q *backlog.Queue) {
+	now := v.families.Clock.Wall()
+	for _, f := range v.familiesWhere(func(t *backlog.Totals) bool { return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked] > 0 }) {
+		v.eachQueue(f.Number, func(q *backlog.Queue) {
 			if !q.PausedByOperator() {
 				oldest = max(oldest, oldestAge(q, now).Seconds())
 			}
 		})
 	}
 	m.OldestSeconds.Set(oldest)
-	sampleStalls(d)
+	v.sampleStalls()
 }
 
 // payloadLabels name the kinds of files in the log and in metrics.
 var payloadLabels = [domain.Payloads]string{domain.LargeBody: "large_body", domain.Attachment: "attachment"}
-
-// exportLabels creates the labelled counters at 0, so that a rate shows their first event.
-func exportLabels(m *metrics.Queue) {
-	for _, label := range settlementLabels {
-		m.SettledTotal.WithLabelValues(label)
-	}
-	for _, label := range []string{
-		outcome.DeadOfAttempts, outcome.DeadOfRejection, outcome.DeadOfExpiry, outcome.DeadOfCorruption, outcome.DeadOfUnconfirmed,
-		outcome.DeadOfUndecodable, outcome.DeadOfOperator, outcome.DeadOfStep, outcome.DeadOfStorage,
-	} {
-		m.DeadLettersTotal.WithLabelValues(label)
-	}
-	m.UniqueTotal.WithLabelValues(uniqueDuplicate)
-	m.UniqueTotal.WithLabelValues(uniqueReplaced)
-}
 
 // seriesPerQueue is how many series exportRoute makes.
 const seriesPerQueue = 8
 
 // SampleRoutes replaces the metrics of single queues with those of the selected ones, up to queue_metrics_series_max series.
 // Each family gets its share of them, in the order of its routes.
-func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
+func (v *View[F]) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	if len(selectors) == 0 {
 		return
 	}
-	m := d.metrics
+	m := v.metrics
 	m.RouteMessages.Reset()
 	m.RouteOldestSeconds.Reset()
 	m.RouteConsumers.Reset()
@@ -112,18 +97,18 @@ func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	}
 	wanted := make([]int64, families)
 	for i := range wanted {
-		eachQueue(d, uint32(i+1), func(q *backlog.Queue) {
+		v.eachQueue(uint32(i+1), func(q *backlog.Queue) {
 			if isSelected(q) {
 				wanted[i]++
 			}
 		})
 	}
 	omitted := 0
-	for i, room := range divide(d.Limits.QueueMetricsSeriesMax/seriesPerQueue, wanted) {
+	for i, room := range divide(v.families.Limits.QueueMetricsSeriesMax/seriesPerQueue, wanted) {
 		var selected []adminapi.Queue
 		number := uint32(i + 1)
-		holders := holdersOf(d, number)
-		visitQueues(d, number, func(f *family, q *backlog.Queue) int {
+		holders := v.holdersOf(number)
+		v.visitQueues(number, func(f *state.Family, q *backlog.Queue) int {
 			switch {
 			case !isSelected(q):
 			case room == 0:

@@ -1,17 +1,51 @@
-package queue
+package view
 
 import (
-	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
-	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/fieldset"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file reports the groups that a pause, a dead letter or a rate stops.
+// Info returns the reply to an INFO, with the fields that the session can decode.
+func Info(f *state.Family, path string, wants func(wire.Capabilities) bool) *wire.QueueInfoReply {
+	q := f.Jobs.Queue(path)
+	if q == nil {
+		return &wire.QueueInfoReply{Finished: f.Records.Count(path)}
+	}
+	n := q.Shown()
+	reply := &wire.QueueInfoReply{
+		Ready: n[backlog.Ready], Delayed: n[backlog.Delayed], Blocked: n.Blocked(),
+		Running: n[backlog.Reserved] + n[backlog.Settling], Dead: n[backlog.Dead],
+		Finished: f.Records.Count(path), Groups: q.Groups(), Gate: q.Gate(),
+	}
+	q.Policy().ToQueueInfoReply(reply)
+	for g := range q.HeldGroups {
+		reply.HeldGroup, reply.HeldBy, reply.HeldFor = g.Name, g.Head.ID, uint64(g.For.Milliseconds())
+		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
+		break
+	}
+	if wants(wire.CapJobEndings) { // the diagnosis is not free
+		addStalls(reply, f, q)
+	}
+	addEndings(reply, f, path)
+	addStopped(reply, q)
+	reply.Suspended, reply.HasSuspended = n[backlog.Suspended], n[backlog.Suspended] > 0
+	fieldset.RestrictQueueInfoReply(reply, wants)
+	return reply
+}
+
+// addEndings adds a queue's pending endings and gaps to the reply of an INFO.
+func addEndings(reply *wire.QueueInfoReply, f *state.Family, path string) {
+	reply.PendingEndings = f.Outbox.Pending(path)
+	reply.HasPendingEndings = reply.PendingEndings > 0
+	if g := f.Outbox.Gaps(path); g.Count > 0 {
+		reply.EndingGaps, reply.EndingGapAt, reply.EndingGapCause = g.Count, g.AtMs, g.Cause
+		reply.HasEndingGaps, reply.HasEndingGapAt, reply.HasEndingGapCause = true, true, true
+	}
+}
 
 // The bytes that a reply has for groups, and the most of a group beside its name.
 var (
@@ -19,21 +53,8 @@ var (
 	stoppedFrame = len(domain.Encode(&wire.QueueStoppedGroup{HasPausedUntil: true, HasDeadLetter: true}))
 )
 
-// StoppedGroups replies with the groups whose jobs a dead letter holds, and then with the paused ones.
-func (d *Domain) StoppedGroups(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueStoppedGroupsRequestView) {
-	path := r.Clone().Path()
-	d.Execute(s, call, store.Reading, len(req.Route), func(f *family, now clock.Instant) {
-		f.Serve(now)
-		answer := func(call peer.Call) { s.Reply(call, domain.Encode(stoppedGroups(f.jobs.Queue(path)))) }
-		if q := f.jobs.Queue(path); f.configuring > 0 || q != nil && (q.Changing() || q.Steered()) { // ST-04
-			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
-		} else {
-			answer(call)
-		}
-	})
-}
-
-func stoppedGroups(q *backlog.Queue) *wire.QueueStoppedGroupsReply {
+// StoppedGroups returns the reply that lists the groups which a dead letter holds, and then the paused ones. q may be nil.
+func StoppedGroups(q *backlog.Queue) *wire.QueueStoppedGroupsReply {
 	reply, room, listed := &wire.QueueStoppedGroupsReply{}, stoppedRoom, map[string]bool{}
 	if q == nil {
 		return reply

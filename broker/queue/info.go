@@ -1,0 +1,52 @@
+package queue
+
+import (
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/queue/internal/view"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// This file has the requests that describe a queue. Package view makes their replies.
+
+// Info replies with the policy and the counts of a queue.
+func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, _ wire.QueueInfoRequestView) {
+	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.Info(f.State(), path, s.Wants) })
+}
+
+// StoppedGroups replies with the groups whose jobs a dead letter holds, and then with the paused ones.
+func (d *Domain) StoppedGroups(s peer.Session, call peer.Call, r pattern.Route, _ wire.QueueStoppedGroupsRequestView) {
+	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.StoppedGroups(f.Jobs.Queue(path)) })
+}
+
+// describe sends a reply about a queue after the changes in flight are durable, so that it shows none that a crash
+// could undo (ST-04).
+func (d *Domain) describe(s peer.Session, call peer.Call, r pattern.Route, reply func(f *family, path string) domain.Message) {
+	path := r.Clone().Path()
+	d.Execute(s, call, store.Reading, len(r.Text()), func(f *family, now clock.Instant) {
+		f.Serve(now)
+		answer := func(call peer.Call) { s.Reply(call, domain.Encode(reply(f, path))) }
+		if q := f.Jobs.Queue(path); f.configuring > 0 || q != nil && (q.Changing() || q.Steered()) {
+			f.AfterFlush(s, call, func(call peer.Call) { f.Do(func() { answer(call) }) })
+		} else {
+			answer(call)
+		}
+	})
+}
+
+// These describe queues in trouble for the overview.
+type (
+	Failing  = view.Failing
+	Stranded = view.Stranded
+	Stalled  = view.Stalled
+	Gapped   = view.Gapped
+)
+
+// StrandedRemedy says what an operator must do about stranded jobs with a payload.
+func StrandedRemedy(p domain.Payload) string { return view.StrandedRemedy(p) }
+
+// DescribeStall says how long jobs have waited and why, as in "waited for 5m0s: the queue is paused".
+func DescribeStall(s wire.QueueStall) string { return view.DescribeStall(s) }

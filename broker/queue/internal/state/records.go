@@ -1,0 +1,81 @@
+package state
+
+import (
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// LookUp returns the record of a job, without the lock. With removed, it is only in the store,
+// although a stub may be left.
+func (f *Family) LookUp(r pattern.Route, id uint64, removed bool) (whole wire.QueueJobRecord, err error) {
+	var found *rows.Record
+	f.Do(func() {
+		if j := f.Jobs.Find(r, id); j != nil && !removed {
+			found = f.RecordOf(j)
+		}
+	})
+	if found == nil {
+		return f.Stored.Get(r.Path(), id)
+	}
+	return f.Stored.WithLastError(found)
+}
+
+// RecordOf returns a job as GET reports it, with its place in a flow.
+func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
+	j = j.Shown()
+	r := j.Record()
+	r.Depth, r.HasDepth = uint32(j.Depth()), j.Depth() > 0
+	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""
+	if p, isChild := j.Extras().Parent.Step(); isChild {
+		r.Parent, r.HasParent = wire.QueueParent{Route: rows.RouteText(p.Path), ID: p.ID, Step: p.Name}, true
+	}
+	if s := f.Flows.Node(j.ID).Step(j.Awaits()); s != nil && j.State() == backlog.Suspended {
+		r.ReadyAt, r.HasReadyAt = uint64(s.DeadlineMs), s.DeadlineMs != 0
+	}
+	return r
+}
+
+// RecentEnding returns the record of a job that has just ended, or nil. Its write may not be durable.
+func (f *Family) RecentEnding(path string, id uint64) *rows.Record {
+	if e := f.Endings.Find(path, id); e != nil {
+		return f.Endings.Record(id, e)
+	}
+	return nil
+}
+
+// ReadStepValue reads a durable value without the lock. It is not found if its job has ended meanwhile.
+func (f *Family) ReadStepValue(s *flow.Step) (value []byte, found bool, err error) {
+	row, found, err := readFlowRow(f, s.Ref().Key(f.Number), rows.DecodeStep, s.Deleted)
+	return row.Value, found, err
+}
+
+// ReadOutcome is ReadStepValue for the outcome of a completed job.
+func (f *Family) ReadOutcome(n *flow.Node) (row rows.Outcome, found bool, err error) {
+	deleted := func() bool { return !n.HasOutcome() }
+	return readFlowRow(f, rows.OutcomeKey(f.Number, n.Path(), n.ID), rows.DecodeOutcome, deleted)
+}
+
+// readFlowRow reads a row that the index has announced. Unless it was deleted meanwhile, a missing one is
+// corruption (ST-13).
+func readFlowRow[Row any](
+	f *Family, key []byte, decode func(store.Key, []byte) (Row, bool), deleted func() bool,
+) (row Row, found bool, err error) {
+	value, found, err := f.Store.Get(key)
+	var valid bool
+	switch {
+	case err != nil:
+		return row, false, err
+	case found:
+		row, valid = decode(store.Split(key), value)
+	default:
+		f.Do(func() { valid = deleted() })
+	}
+	if !valid {
+		return row, false, f.Store.Corrupt(key)
+	}
+	return row, found, nil
+}

@@ -1,0 +1,172 @@
+package view
+
+import (
+	"context"
+	"encoding/base64"
+	"strconv"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/flowmap"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/queue/internal/state"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// surveyFlow examines the flow of a job, and releases the lock after each batch.
+func (v *View[F]) surveyFlow(ctx context.Context, number uint32, from flowmap.Link) (*flowmap.Survey, flowSource, error) {
+	survey, source := flowmap.Begin(from), flowSource{failed: map[string]*rows.Record{}}
+	err := inBatches(ctx, v, number, nil, func(f *state.Family) (none []adminapi.Changed, more bool) {
+		source.family = f
+		return nil, survey.Advance(source, bounds.StorageSliceMax)
+	})
+	return survey, source, err
+}
+
+// QueueFlow describes the flow that a job belongs to. It includes the value or all jobs of one of the
+// job's steps, if the request names one.
+func (v Admin[F]) QueueFlow(ctx context.Context, p *admindispatch.QueueFlow) (adminapi.Flow, error) {
+	number, r, id, step := p.Family, p.Route, p.ID, p.Step
+	chosen := flowmap.Link{Ref: flowmap.Ref{Path: r.Path(), ID: id}, Step: step}
+	survey, source, err := v.surveyFlow(ctx, number, chosen)
+	if err != nil {
+		return adminapi.Flow{}, err
+	}
+	if source.family == nil {
+		return v.loneJob(number, r, id)
+	}
+	picture := survey.Picture()
+	if picture.JobCount == 1 && picture.Jobs[0].State == adminapi.FlowJobStateUnknown {
+		return v.loneJob(number, r, id)
+	}
+	for i := range picture.Jobs {
+		picture.Jobs[i].LastError = source.lastError(picture.Jobs[i].ID)
+	}
+	var withValue *flow.Step
+	source.family.Do(func() {
+		if s := source.node(chosen.Ref).Step(step); s != nil && s.HasValue {
+			withValue = s
+		}
+	})
+	if withValue == nil {
+		return picture, nil
+	}
+	value, _, err := source.family.ReadStepValue(withValue)
+	picture.Value = base64.StdEncoding.EncodeToString(value)
+	return picture, err
+}
+
+// loneJob describes a job that is in no flow, or whose flow has ended.
+func (v *View[F]) loneJob(number uint32, r pattern.Route, id uint64) (adminapi.Flow, error) {
+	job, err := v.recentJob(number, r, id)
+	picture := adminapi.Flow{JobCount: 1, Jobs: []adminapi.FlowJob{{
+		Route: r.Text(), ID: job.ID, State: job.State, Attempts: job.Attempts, Steps: []adminapi.FlowStep{},
+	}}}
+	switch job.State {
+	case adminapi.QueueJobStateCompleted:
+		picture.Completed = 1
+	case adminapi.QueueJobStateDead:
+		picture.Dead, picture.Jobs[0].LastError = 1, job.LastError
+	}
+	return picture, err
+}
+
+// FlowBreakers returns the dead letters that break the flow of a job, as sets of IDs by the routes of their queues.
+func (v Admin[F]) FlowBreakers(ctx context.Context, number uint32, r pattern.Route, id uint64) (map[string]map[uint64]bool, error) {
+	survey, _, err := v.surveyFlow(ctx, number, flowmap.Link{Ref: flowmap.Ref{Path: r.Path(), ID: id}})
+	if err != nil {
+		return nil, err
+	}
+	return survey.Retryable(), nil
+}
+
+func addSuspended(to *adminapi.SuspendedJobs, waits flow.Waits) {
+	to.Jobs += uint64(waits.Jobs)
+	to.Time += uint64(waits.Deadline)
+	to.Signal += uint64(waits.Signal)
+}
+
+// flowSource is the flowmap.Source of a family's index.
+type flowSource struct {
+	family *state.Family
+	failed map[string]*rows.Record // the examined jobs with a last error, by ID
+}
+
+// node returns nil for a job that is in no flow, or in another queue.
+func (x flowSource) node(ref flowmap.Ref) *flow.Node {
+	if n := x.family.Flows.Node(ref.ID); n != nil && n.Path() == ref.Path {
+		return n
+	}
+	return nil
+}
+
+func surveyRef(n *flow.Node) flowmap.Ref { return flowmap.Ref{Path: n.Path(), ID: n.ID} }
+
+// Job is part of flowmap.Source.
+func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowmap.Link) {
+	job = adminapi.FlowJob{Route: rows.RouteText(ref.Path), ID: strconv.FormatUint(ref.ID, 10), State: adminapi.FlowJobStateUnknown}
+	n := x.node(ref)
+	if n == nil {
+		return job, nil
+	}
+	job.State = n.State().String()
+	if j := n.Job; j != nil {
+		job.Attempts, job.AwaitedStep = j.Attempts, j.Awaits()
+		if j.ReasonBytes > 0 || j.Cause != 0 {
+			x.failed[job.ID] = j.Record()
+		}
+	}
+	for _, s := range n.Steps() {
+		step := adminStep(s, s.Describe(x.family.Clock.Now()))
+		job.Steps = append(job.Steps, step)
+		// Once its step is repaired, a job that is still dead needs a retry of its own.
+		if step.Name == job.AwaitedStep && step.State == adminapi.FlowStepStateBroken {
+			job.DiedOfStep = n.Job.State() == backlog.Dead && n.Job.Extras().DeadOfStep
+		}
+	}
+	for _, s := range n.NamedBy() {
+		namedBy = append(namedBy, flowmap.Link{Ref: surveyRef(s.Owner), Step: s.Name})
+	}
+	return job, namedBy
+}
+
+func adminStep(s *flow.Step, now wire.QueueStep) adminapi.FlowStep {
+	step := adminapi.FlowStep{
+		Name: s.Name, HasValue: s.HasValue, Children: s.Children, AllowFailure: s.AllowFailure,
+		State: now.State.String(), TimedOut: now.TimedOut, JobCount: now.Jobs, Completed: now.Completed, Failed: now.Failed,
+	}
+	if now.HasDeadline {
+		step.Deadline = domain.FormatMs(int64(now.Deadline))
+	}
+	return step
+}
+
+// Members is part of flowmap.Source.
+func (x flowSource) Members(l flowmap.Link) (members []flowmap.Member) {
+	s := x.node(l.Ref).Step(l.Step)
+	if s == nil {
+		return nil
+	}
+	for _, n := range s.Jobs() {
+		failed := n.State() == wire.QueueJobStateDead || n.State() == wire.QueueJobStateCancelled
+		members = append(members, flowmap.Member{Ref: surveyRef(n), Failed: failed})
+	}
+	return members
+}
+
+// lastError reads the error of an examined job, without the lock. A corrupt one must not hide the flow.
+func (x flowSource) lastError(id string) string {
+	if x.failed[id] == nil {
+		return ""
+	}
+	record, err := x.family.Stored.WithLastError(x.failed[id])
+	if err != nil {
+		return rows.Unreadable.String()
+	}
+	return record.LastError
+}

@@ -1,0 +1,95 @@
+package view
+
+import (
+	"context"
+	"encoding/base64"
+	"math"
+	"strconv"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// QueueJob returns the record of a job. With Recent, it also knows the latest endings of jobs without a record, as
+// WAIT does.
+func (v Admin[F]) QueueJob(_ context.Context, p *admindispatch.QueueJob) (adminapi.QueueJob, error) {
+	if p.Recent {
+		return v.recentJob(p.Family, p.Route, p.ID)
+	}
+	return v.job(p.Family, p.Route, p.ID)
+}
+
+// job returns the record of a job, after any removal or burial of it is durable.
+func (v *View[F]) job(number uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
+	if err := v.families.Available(store.Reading); err != nil {
+		return adminapi.QueueJob{}, err
+	}
+	f, removed, dying := v.families.Mailbox(number).Family.State(), false, false
+	f.Do(func() {
+		j := f.Jobs.Find(r, id)
+		removed, dying = j != nil && j.Erased(), j != nil && j.Burying()
+	})
+	if removed || dying {
+		if err := v.families.Store.Flush(); err != nil {
+			return adminapi.QueueJob{}, err
+		}
+	}
+	whole, err := f.LookUp(r, id, removed)
+	return adminJob(whole, math.MaxInt32), err
+}
+
+// recentJob is job that falls back on the latest endings.
+func (v *View[F]) recentJob(number uint32, r pattern.Route, id uint64) (adminapi.QueueJob, error) {
+	job, err := v.job(number, r, id)
+	if err != nil || job.State != adminapi.QueueJobStateUnknown {
+		return job, err
+	}
+	f := v.families.Mailbox(number).Family.State()
+	var recent *rows.Record
+	f.Do(func() { recent = f.RecentEnding(r.Path(), id) })
+	if recent == nil {
+		return job, nil
+	}
+	if err := v.families.Store.Flush(); err != nil { // an ending is remembered before it is durable
+		return job, err
+	}
+	whole, err := f.Stored.WithLastError(recent)
+	return adminJob(whole, math.MaxInt32), err
+}
+
+// QueueFinished lists the records of a queue's finished jobs by falling ID.
+func (v Admin[F]) QueueFinished(ctx context.Context, p *admindispatch.QueueFinished, yield func(adminapi.QueueJob) bool) error {
+	if err := v.families.Available(store.Reading); err != nil {
+		return err
+	}
+	before := uint64(math.MaxUint64)
+	if p.HasBefore {
+		before = max(p.Before, 1) // IDs start at 1
+	}
+	stored := v.families.Mailbox(p.Family).Family.State().Stored
+	return stored.List(ctx, p.Route.Path(), before, func(r wire.QueueJobRecord) bool {
+		return yield(adminJob(r, excerptSize(p.MaxBytes, p.HasMaxBytes)))
+	})
+}
+
+// adminJob returns a record with at most maxBytes of its result.
+func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
+	job := adminapi.QueueJob{
+		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
+		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
+		Result:     base64.StdEncoding.EncodeToString(r.Result[:min(len(r.Result), maxBytes)]),
+		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped,
+	}
+	if r.HasSentAt {
+		job.SentAt = domain.FormatMs(int64(r.SentAt))
+	}
+	if r.HasFinishedAt {
+		job.FinishedAt = domain.FormatMs(int64(r.FinishedAt))
+	}
+	return job
+}
