@@ -37,8 +37,8 @@ func vectors(spec *model.Spec) ([]output.File, error) {
 func CountVectors(files []output.File) (accepted, rejected int) {
 	for _, f := range files {
 		if strings.HasPrefix(f.Path, "vectors/") {
-			accepted += bytes.Count(f.Content, []byte(`"verdict": "`+oracle.Accept+`"`))
-			rejected += bytes.Count(f.Content, []byte(`"verdict": "`+oracle.Reject+`"`))
+			accepted += bytes.Count(f.Content, []byte(`"verdict":"`+oracle.Accept+`"`))
+			rejected += bytes.Count(f.Content, []byte(`"verdict":"`+oracle.Reject+`"`))
 		}
 	}
 	return accepted, rejected

@@ -12,7 +12,7 @@ func TestCountVectors(t *testing.T) {
 	if accepted < 300 || rejected < 400 {
 		t.Errorf("%d accepted, %d rejected", accepted, rejected)
 	}
-	if accepted, rejected = CountVectors([]output.File{{Path: "docs/x.md", Content: []byte(`"verdict": "accept"`)}}); accepted+rejected > 0 {
+	if accepted, rejected = CountVectors([]output.File{{Path: "docs/x.md", Content: []byte(`"verdict":"accept"`)}}); accepted+rejected > 0 {
 		t.Error("a document was counted")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"strconv"
 )
 
@@ -258,12 +259,52 @@ func (s *Spec) RecordValue(rec Record) map[string]any {
 	return s.valueJSON(s.layoutOf(rec), rec.Value)
 }
 
-// writeJSON writes a file as people can read it: keys sorted, two spaces, a line break at the end.
-func writeJSON(v any) ([]byte, error) {
-	var out bytes.Buffer
-	enc := json.NewEncoder(&out)
+// writeJSON encodes a file of vectors, which is an object. Each of its members starts a line, and so does each item of
+// a member that is a list. A change to one vector is therefore a change to one line.
+func writeJSON(file any) ([]byte, error) {
+	var compact bytes.Buffer
+	enc := json.NewEncoder(&compact)
 	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	err := enc.Encode(v)
-	return out.Bytes(), err
+	if err := enc.Encode(file); err != nil {
+		return nil, err
+	}
+	dec := json.NewDecoder(&compact)
+	if _, err := dec.Token(); err != nil { // the opening brace
+		return nil, err
+	}
+	var members [][]byte
+	for dec.More() {
+		name, err := dec.Token()
+		if err != nil {
+			return nil, err
+		}
+		var value json.RawMessage
+		if err := dec.Decode(&value); err != nil {
+			return nil, err
+		}
+		if value, err = itemsOnLines(value); err != nil {
+			return nil, err
+		}
+		members = append(members, fmt.Appendf(nil, "  %q: %s", name, value))
+	}
+	return fmt.Appendf(nil, "{\n%s\n}\n", bytes.Join(members, []byte(",\n"))), nil
+}
+
+// itemsOnLines puts each item of a compact list on a line of its own. It returns any other value unchanged.
+func itemsOnLines(value json.RawMessage) (json.RawMessage, error) {
+	if value[0] != '[' || string(value) == "[]" {
+		return value, nil
+	}
+	var items []json.RawMessage
+	if err := json.Unmarshal(value, &items); err != nil {
+		return nil, err
+	}
+	out := []byte("[")
+	for i, item := range items {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = fmt.Appendf(out, "\n    %s", item)
+	}
+	return append(out, "\n  ]"...), nil
 }

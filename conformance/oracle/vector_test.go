@@ -49,6 +49,26 @@ func TestVectorsAreDeterministic(t *testing.T) {
 	}
 }
 
+func TestEachVectorIsWrittenOnOneLine(t *testing.T) {
+	got, err := writeJSON(Value{
+		"comment": "[<a>]",
+		"matches": []Value{},
+		"texts":   []Value{{"clauses": []string{"R-01", "R-02"}, "id": "},\n{"}, {"id": "<b>", "times": uint64(1<<64 - 1)}},
+	})
+	const want = `{
+  "comment": "[<a>]",
+  "matches": [],
+  "texts": [
+    {"clauses":["R-01","R-02"],"id":"},\n{"},
+    {"id":"<b>","times":18446744073709551615}
+  ]
+}
+`
+	if err != nil || string(got) != want {
+		t.Errorf("got %v and\n%s\nwant\n%s", err, got, want)
+	}
+}
+
 // Every vector has an id of its own, a clause, and bytes that the decoder judges as it says; none is there twice.
 func TestVectorsAreWhole(t *testing.T) {
 	s := allDomains(t)

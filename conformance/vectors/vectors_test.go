@@ -106,9 +106,9 @@ func TestStrict(t *testing.T) {
 	cases := map[string]string{
 		"nothing":      "",
 		"unknown key":  strings.Replace(string(good), `"verdict"`, `"verdikt"`, 1),
-		"twice":        strings.Replace(string(good), `"id": "session.connect/max-token"`, `"id": "session.connect/plain"`, 1),
-		"no hex":       strings.Replace(string(good), `"bytes": "`, `"bytes": "zz`, 1),
-		"no number":    strings.Replace(string(good), `"times": `, `"times": -`, 1),
+		"twice":        strings.Replace(string(good), `"id":"session.connect/max-token"`, `"id":"session.connect/plain"`, 1),
+		"no hex":       strings.Replace(string(good), `"bytes":"`, `"bytes":"zz`, 1),
+		"no number":    strings.Replace(string(good), `"times":`, `"times":-`, 1),
 		"no vectors":   `{"vectors": []}`,
 		"endless part": `{"vectors": [{"id": "x", "bytes": [{"hex": "00", "times": 999999999}]}]}`,
 		"endless list": `{"vectors": [{"id": "x", "bytes": "", "value": {"a": {"$items": [{"item": 1, "times": 999999999}]}}}]}`,

@@ -22,6 +22,7 @@ func askGit(t *testing.T, paths []string, args ...string) []string {
 }
 
 // A search or a diff shows a hand-written line once, in sdk-templates, and shows every line that comes from the spec.
+// Only diffs leave out the golden vectors.
 func TestOnlyCopiesAreHiddenFromSearchesAndDiffs(t *testing.T) {
 	var manifest struct {
 		Files []struct{ Path, Origin string }
@@ -42,7 +43,8 @@ func TestOnlyCopiesAreHiddenFromSearchesAndDiffs(t *testing.T) {
 	}
 	for i, name := range paths {
 		copied := manifest.Files[i].Origin == "runtime"
-		if unsearched[name] != copied || undiffed[name] != copied {
+		vectors := strings.HasPrefix(name, vectorFolder+"/")
+		if unsearched[name] != copied || undiffed[name] != (copied || vectors) {
 			t.Errorf("%s: is a copy: %t, hidden by .ignore: %t, hidden by .gitattributes: %t",
 				name, copied, unsearched[name], undiffed[name])
 		}
