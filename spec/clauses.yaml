@@ -261,49 +261,6 @@ clauses:
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
   Q-155: {proof: [{scenario: queue/FLOW-SDK-OUTAGE}, {scenario: queue/FLOW-SDK-INTERRUPTED}, {test: sdk-templates/go/package/tests TestInterruptedStepBlocksTheOthersAndSnoozesTheJob}]}
   Q-156: {proof: [{scenario: queue/FLOW-SDK-WARNINGS}]}
-  # job-control.md
-  Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
-  Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
-  Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestUnstartedReleaseReturnsItsTokenOnce}, {test: broker/queue/internal/throttle TestNoPeriodExceedsARateWithoutABurst}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}, {scenario: queue/CONTROL-RATE}, {scenario: queue/CONTROL-SDK-UNSTARTED}]}
-  Q-63: {proof: [{test: broker/queue TestPurgeRemovesJobsAndRecords}, {test: broker/queue TestFailingHeadHoldsItsGroup}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
-  Q-69: {proof: [{test: broker/queue TestPolicySetsAttemptsAndBackoff}, {test: broker/queue TestDeadLettersAgeFromTheirDeath}, {scenario: queue/CONTROL-ATTEMPTS}]}
-  Q-64: {proof: [{test: broker/queue TestPriorityPrecedesPositionAndOutlastsRetries}, {scenario: queue/CONTROL-PRIORITY}]}
-  Q-65: {proof: [{test: broker/queue TestTimesInMilliseconds}, {scenario: queue/CONTROL-TIMES}]}
-  Q-66: {proof: [{test: broker/queue TestGroupsRunInOrderAndTakeTurns}, {test: broker/queue TestSuccessorWaitsUntilTheEndIsDurable}, {test: broker/queue TestControlModel}, {test: broker/cluster TestSimulation}, {scenario: queue/CONTROL-GROUPS}, {scenario: queue/CONTROL-PLACES}, {test: broker/queue TestUndelayedJobsKeepTheirOrderUnderAnyClock}, {test: broker/queue TestTimesKeepTheirOrderWhenTheClockSteps}, {test: broker/queue TestGroupCompetesWithItsHighestPriority}]}
-  Q-67: {proof: [{test: broker/queue TestStubKeepsThePlacesOfARemovedJob}, {test: broker/queue TestStubOfAKeptReservationIsStored}, {scenario: queue/CONTROL-FORCE}]}
-  Q-68: {proof: [{test: broker/queue TestReplacedJobIsCancelledHoweverItsAttemptEnds}, {test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestReplacementKeepsThePosition}, {test: broker/queue TestBusyKeysDoNotStarve}, {scenario: queue/CONTROL-PLACES}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
-  Q-90: {proof: [{scenario: queue/CONTROL-UNDECODABLE}, {scenario: queue/CONTROL-SDK-UNDECODABLE}, {test: broker/queue TestUndecodableJobHasAnHourAcrossRestarts}, {test: broker/queue TestDecodingResetsTheHour}]}
-  Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
-  Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
-  Q-79: {proof: [{test: broker/queue TestHolderIsToldOfACancellation}, {scenario: queue/CONTROL-RECALL}, {scenario: queue/CONTROL-SDK-RECALL}, {scenario: queue/STEER-SDK-PREFETCH}]}
-  Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
-  Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
-  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
-  Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
-  Q-85: {proof: [{test: broker/queue TestEveryLongWaitHasItsCause}, {test: broker/queue TestBlockedJobsKeepTheirAgeThroughRetriesAndARestart}, {test: broker/queue TestDebouncedJobThatNeverRunsIsReported}, {test: broker/queue TestBusyWildcardWorkerCountsAsAWorker}, {scenario: queue/CONTROL-STALLS}, {scenario: queue/CONTROL-SDK-FREE}]}
-  Q-86: {proof: [{test: broker/queue TestHeldSlotIsShownAndCanBeFreedForGood}, {test: broker/queue TestSlotOfAConnectedWorkerIsFreedOnlyByForce}, {scenario: queue/CONTROL-STALLS}, {scenario: queue/CONTROL-SDK-FREE}]}
-  # job-endings.md
-  Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStreamAndFormat12}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
-  Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
-  Q-122: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestEndingsWaitForAnAppendSession}, {test: broker/queue TestPurgeOfManyJobsLeavesNoGap}]}
-  Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}]}
-  Q-124: {proof: [{scenario: queue/ENDINGS-LOOP}, {test: broker/queue TestEndingsGiveCallbacksButNoLoop}]}
-  # job-steering.md
-  Q-100: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestJobIsFoundAndCancelledByItsUniqueKey}]}
-  Q-101: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestGroupIsListedAndCancelled}, {test: broker/queue TestEmptyNameSelectsNothing}]}
-  Q-102: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestNamesReachOnlyClientsThatAskAndFitTheReply}]}
-  Q-103: {proof: [{scenario: queue/STEER-RUN-NOW}, {test: broker/queue TestRescheduledJobJoinsItsGroupAtItsNewTime}, {test: broker/queue TestChangedPriorityLiftsAGroupAndIsStored}, {test: broker/queue TestOperatorsDeadLetterKeepsItsErrorAndCanBeRetried}, {test: broker/queue TestOnlyAWaitingJobCanBeSteered}]}
-  Q-104: {proof: [{scenario: queue/STEER-RUN-NOW}, {test: broker/queue TestRetryNowEndsBackoffsAndNoOtherDelay}]}
-  Q-105: {proof: [{scenario: queue/STEER-HOLD}, {test: broker/queue TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped}]}
-  Q-106: {proof: [{scenario: queue/STEER-GROUP-RATE}, {test: broker/queue TestSteeringModel}, {test: broker/queue TestDailyRateIsNeitherExceededNorWastedByANewLifetime}, {test: broker/queue TestFullTableOfRatesRejectsOnlyNewGroups}]}
-  Q-107: {proof: [{scenario: queue/STEER-PAUSE}, {test: broker/queue TestPauseLastsItsTimeAcrossARestartAndLeavesNothing}, {test: broker/queue TestBadPauseChangesNothing}]}
-  Q-108: {proof: [{scenario: queue/STEER-WORKER-PAUSE}, {test: broker/queue TestHandlerPausesItsGroupAndShortensNoPause}, {test: broker/queue TestHandlersLeaveRoomForAnOperatorsPause}]}
-  Q-109: {proof: [{scenario: queue/STEER-PAUSE}, {test: broker/queue TestGroupsThatWaitForTheirRateHideNoStuckGroup}, {test: broker/queue TestListOfStoppedGroupsSaysThatItIsCut}]}
-  # job-steering.md, SDKs
-  Q-110: {proof: [{scenario: queue/STEER-SDK-PAUSE}, {scenario: queue/STEER-SDK-OLD-BROKER}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
   K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
@@ -539,61 +496,108 @@ clauses:
   PL-06: {proof: [{test: sdk-templates/go/package/tests TestPolicyPrecedesTheTypedKeep}, {test: sdk-templates/go/package/tests TestTypedResultIsKept}]}
   PL-07: {proof: [{test: sdk-templates/go/package/tests TestTypedStreamContinuesAfterABadRecord}, {test: sdk-templates/go/package/tests TestTypedKVContinuesAfterABadValue}, {test: sdk-templates/go/package/tests TestTypedSubscriptionContinuesAfterABadNotice}]}
   PL-08: {proof: [{test: sdk-templates/go/package/tests TestTypedCallNamesTheFieldToItsCaller}]}
-  # queue.md
-  Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
-  Q-02: {proof: [{test: broker/queue TestLargestBodyFitsEveryReply}, {scenario: queue/QUEUE-VALUES}]}
-  Q-03: {proof: [{test: broker/queue TestDelay}, {test: broker/queue TestDelayAcrossARestart}, {test: broker/queue TestManyDelaysInOneSecond}, {scenario: queue/QUEUE-NOTIFY}, {scenario: queue/QUEUE-PARKED}, {scenario: queue/QUEUE-VALUES}]}
+  # queue-delivery.md
   Q-04: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-VALUES}]}
   Q-05: {proof: [{test: broker/queue TestBoundsOfAReserve}, {scenario: queue/QUEUE-ORDER}, {scenario: queue/QUEUE-VALUES}]}
   Q-06: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {scenario: queue/QUEUE-PARKED}]}
-  Q-07: {proof: [{test: broker/queue TestRetriesGoBehindReadyWork}, {test: broker/queue TestJobsModel}, {test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-ORDER}]}
-  Q-08: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
-  Q-09: {proof: [{test: broker/queue TestExtendReplacesTheExpiry}, {scenario: queue/QUEUE-EXPIRY}]}
-  Q-10: {proof: [{test: broker/queue TestExpiryComesBeforeEveryOperation}, {test: broker/queue TestConsumerThatHoldsEverything}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-11: {proof: [{test: broker/queue TestWhatDoesNotFitStaysReady}, {scenario: queue/QUEUE-VALUES}]}
   Q-12: {proof: [{test: broker/queue TestWildcardTakesFromEachQueueInTurn}, {test: broker/queue TestWildcardQueuesMax}, {test: broker/queue TestWildcardIsFairOverManyQueues}, {scenario: queue/QUEUE-WILDCARD}]}
   Q-13: {proof: [{test: broker/queue TestDefaultsTakeAThousandWorkersAndAMillionJobs}, {test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker/internal/e2e TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
   Q-14: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {test: broker/queue TestCancelAndCloseEndAWait}, {scenario: queue/QUEUE-PARKED}]}
   Q-15: {proof: [{test: broker/queue TestReplyThatIsNotTakenReturnsItsMessages}]}
-  Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
-  Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
-  Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker/internal/e2e TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
-  Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker/internal/e2e TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
-  Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
-  Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
-  Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
-  Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
-  Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
-  Q-40: {proof: [{test: broker/queue TestOptionsOutlastARestart}, {test: broker/queue TestInvalidOptionsStoreNothing}, {scenario: queue/QUEUE-OPTIONS}]}
-  Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
-  Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
-  Q-43: {proof: [{test: broker/commit TestUploadedBatchOutlastsItsUpload}, {test: broker/commit TestInvalidUploadChangesNothing}, {test: broker/queue TestBatchIsStoredWholeOrNotAtAll}, {test: broker/store TestPowerCut}, {scenario: queue/QUEUE-OPTIONS}]}
-  Q-53: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-KILL}, {test: broker/commit TestPowerCutKeepsAllBeforeASync}, {test: broker/commit TestDuplicateOfABufferedMessageIsStored}]}
-  Q-54: {proof: [{test: broker/queue TestKeysExpireEachAfterItsLifetime}, {test: broker/queue TestLaterSequenceNeverShortensALifetime}, {test: broker/queue TestLongKeysLeaveRoomForOthers}, {scenario: queue/QUEUE-KEY-LIFETIME}, {scenario: queue/JOBS-SDK-KEY-LIFETIME}]}
-  Q-55: {proof: [{test: broker/queue TestLifetimesWaitForOlderNodes}, {test: broker/cluster/agreement TestOlderNodesAreKnownOrPossible}, {test: broker/cluster TestKeyLifetimesWaitForAllVotersAndOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
   Q-44: {proof: [{test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {test: broker/queue TestTakeReportsItsWait}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker/internal/e2e TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
+  Q-08: {proof: [{test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-EXPIRY}, {scenario: queue/QUEUE-ORDER}]}
+  Q-09: {proof: [{test: broker/queue TestExtendReplacesTheExpiry}, {scenario: queue/QUEUE-EXPIRY}]}
+  Q-10: {proof: [{test: broker/queue TestExpiryComesBeforeEveryOperation}, {test: broker/queue TestConsumerThatHoldsEverything}, {scenario: queue/QUEUE-EXPIRY}]}
+  Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-45: {proof: [{test: broker/queue TestKeepIsAnsweredAfterItsFsync}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-KEEP}, {scenario: queue/QUEUE-KEEP-DRAIN}]}
   Q-46: {proof: [{test: broker/queue TestKeptReservationOutlastsSessionAndProcess}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEEP}]}
+  Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
+  Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}, {scenario: queue/QUEUE-SDK-CLOSING}]}
+  Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}, {test: tools/internal/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
+  # queue-endings.md
+  Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
+  Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
+  Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}
+  Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStreamAndFormat12}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
+  Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
+  Q-122: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestEndingsWaitForAnAppendSession}, {test: broker/queue TestPurgeOfManyJobsLeavesNoGap}]}
+  Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}]}
+  Q-124: {proof: [{scenario: queue/ENDINGS-LOOP}, {test: broker/queue TestEndingsGiveCallbacksButNoLoop}]}
+  # queue-management.md
+  Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
+  Q-102: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestNamesReachOnlyClientsThatAskAndFitTheReply}]}
+  Q-100: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestJobIsFoundAndCancelledByItsUniqueKey}]}
+  Q-63: {proof: [{test: broker/queue TestPurgeRemovesJobsAndRecords}, {test: broker/queue TestFailingHeadHoldsItsGroup}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
+  Q-85: {proof: [{test: broker/queue TestEveryLongWaitHasItsCause}, {test: broker/queue TestBlockedJobsKeepTheirAgeThroughRetriesAndARestart}, {test: broker/queue TestDebouncedJobThatNeverRunsIsReported}, {test: broker/queue TestBusyWildcardWorkerCountsAsAWorker}, {scenario: queue/CONTROL-STALLS}, {scenario: queue/CONTROL-SDK-FREE}]}
+  Q-109: {proof: [{scenario: queue/STEER-PAUSE}, {test: broker/queue TestGroupsThatWaitForTheirRateHideNoStuckGroup}, {test: broker/queue TestListOfStoppedGroupsSaysThatItIsCut}]}
+  Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
+  Q-67: {proof: [{test: broker/queue TestStubKeepsThePlacesOfARemovedJob}, {test: broker/queue TestStubOfAKeptReservationIsStored}, {scenario: queue/CONTROL-FORCE}]}
+  Q-86: {proof: [{test: broker/queue TestHeldSlotIsShownAndCanBeFreedForGood}, {test: broker/queue TestSlotOfAConnectedWorkerIsFreedOnlyByForce}, {scenario: queue/CONTROL-STALLS}, {scenario: queue/CONTROL-SDK-FREE}]}
+  Q-101: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestGroupIsListedAndCancelled}, {test: broker/queue TestEmptyNameSelectsNothing}]}
+  Q-79: {proof: [{test: broker/queue TestHolderIsToldOfACancellation}, {scenario: queue/CONTROL-RECALL}, {scenario: queue/CONTROL-SDK-RECALL}, {scenario: queue/STEER-SDK-PREFETCH}]}
+  Q-103: {proof: [{scenario: queue/STEER-RUN-NOW}, {test: broker/queue TestRescheduledJobJoinsItsGroupAtItsNewTime}, {test: broker/queue TestChangedPriorityLiftsAGroupAndIsStored}, {test: broker/queue TestOperatorsDeadLetterKeepsItsErrorAndCanBeRetried}, {test: broker/queue TestOnlyAWaitingJobCanBeSteered}]}
+  Q-104: {proof: [{scenario: queue/STEER-RUN-NOW}, {test: broker/queue TestRetryNowEndsBackoffsAndNoOtherDelay}]}
+  # queue-order.md
+  Q-07: {proof: [{test: broker/queue TestRetriesGoBehindReadyWork}, {test: broker/queue TestJobsModel}, {test: broker/queue TestOrderAndEndsOfReservations}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-ORDER}]}
+  Q-64: {proof: [{test: broker/queue TestPriorityPrecedesPositionAndOutlastsRetries}, {scenario: queue/CONTROL-PRIORITY}]}
+  Q-66: {proof: [{test: broker/queue TestGroupsRunInOrderAndTakeTurns}, {test: broker/queue TestSuccessorWaitsUntilTheEndIsDurable}, {test: broker/queue TestControlModel}, {test: broker/cluster TestSimulation}, {scenario: queue/CONTROL-GROUPS}, {scenario: queue/CONTROL-PLACES}, {test: broker/queue TestUndelayedJobsKeepTheirOrderUnderAnyClock}, {test: broker/queue TestTimesKeepTheirOrderWhenTheClockSteps}, {test: broker/queue TestGroupCompetesWithItsHighestPriority}]}
+  Q-68: {proof: [{test: broker/queue TestReplacedJobIsCancelledHoweverItsAttemptEnds}, {test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestReplacementKeepsThePosition}, {test: broker/queue TestBusyKeysDoNotStarve}, {scenario: queue/CONTROL-PLACES}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
+  # queue-outcomes.md
   Q-47: {proof: [{test: broker/queue TestBackoffGrowsAcrossWorkersAndRestarts}, {test: broker/queue TestJobsModel}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-SETTLE}]}
   Q-48: {proof: [{test: broker/queue TestFirstSuccessWins}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-SETTLE}, {scenario: queue/QUEUE-KEEP}]}
+  Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker/internal/e2e TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
+  Q-90: {proof: [{scenario: queue/CONTROL-UNDECODABLE}, {scenario: queue/CONTROL-SDK-UNDECODABLE}, {test: broker/queue TestUndecodableJobHasAnHourAcrossRestarts}, {test: broker/queue TestDecodingResetsTheHour}]}
   Q-49: {proof: [{test: broker/queue TestOldClientsGainTheBackoff}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-50: {proof: [{test: broker/queue TestPoisonUsesOnlyItsOwnAttempts}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LOSSES}]}
   Q-56: {proof: [{test: broker/queue TestLastAttemptStartsWithItsKeep}, {test: broker/queue TestJobsModel}, {scenario: queue/QUEUE-LAST-KEEP}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT}, {scenario: queue/JOBS-SDK-LAST-ATTEMPT-LEAVING}]}
-  Q-57: {proof: [{test: broker/queue TestExclusiveJobOutlastsItsSession}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-HELD}, {scenario: queue/CONTROL-SDK-HELD}, {scenario: queue/CONTROL-SDK-HELD-RECEIVED}, {scenario: stream/STREAM-SDK-CONSUME-RESET}]}
-  Q-58: {proof: [{test: broker/queue TestOrderlyCloseFreesReceivedJobs}, {scenario: queue/QUEUE-SDK-CLOSING}]}
-  Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
-  Q-52: {proof: [{test: broker/queue TestRemove}, {scenario: queue/QUEUE-PEEK}]}
+  # queue-policies.md
+  Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
+  Q-69: {proof: [{test: broker/queue TestPolicySetsAttemptsAndBackoff}, {test: broker/queue TestDeadLettersAgeFromTheirDeath}, {scenario: queue/CONTROL-ATTEMPTS}]}
+  Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
+  Q-107: {proof: [{scenario: queue/STEER-PAUSE}, {test: broker/queue TestPauseLastsItsTimeAcrossARestartAndLeavesNothing}, {test: broker/queue TestBadPauseChangesNothing}]}
+  Q-108: {proof: [{scenario: queue/STEER-WORKER-PAUSE}, {test: broker/queue TestHandlerPausesItsGroupAndShortensNoPause}, {test: broker/queue TestHandlersLeaveRoomForAnOperatorsPause}]}
+  Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestUnstartedReleaseReturnsItsTokenOnce}, {test: broker/queue/internal/throttle TestNoPeriodExceedsARateWithoutABurst}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}, {scenario: queue/CONTROL-RATE}, {scenario: queue/CONTROL-SDK-UNSTARTED}]}
+  Q-106: {proof: [{scenario: queue/STEER-GROUP-RATE}, {test: broker/queue TestSteeringModel}, {test: broker/queue TestDailyRateIsNeitherExceededNorWastedByANewLifetime}, {test: broker/queue TestFullTableOfRatesRejectsOnlyNewGroups}]}
+  Q-105: {proof: [{scenario: queue/STEER-HOLD}, {test: broker/queue TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped}]}
+  # queue-sdks.md
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
   Q-31: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-WAIT}, {scenario: queue/QUEUE-SDK-SENDING}]}
+  Q-36: {proof: [{scenario: queue/QUEUE-SDK-OUTCOMES}, {scenario: queue/QUEUE-SDK-RESUME}]}
+  Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-PROGRESS}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
+  Q-110: {proof: [{scenario: queue/STEER-SDK-PAUSE}, {scenario: queue/STEER-SDK-OLD-BROKER}]}
   Q-32: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESTART}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
   Q-33: {proof: [{scenario: queue/QUEUE-SDK-KEEP}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-RESTART}, {test: sdk-templates/go/package/tests TestConsumersUnderCuts}]}
   Q-34: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-FAILURES}, {scenario: queue/QUEUE-SDK-TIMEOUT}, {scenario: queue/QUEUE-SDK-SETTLE}]}
-  Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
-  Q-36: {proof: [{scenario: queue/QUEUE-SDK-OUTCOMES}, {scenario: queue/QUEUE-SDK-RESUME}]}
   Q-37: {proof: [{scenario: queue/QUEUE-SDK-CONSUME}, {scenario: queue/QUEUE-SDK-RESUME}, {scenario: queue/QUEUE-SDK-SETTLE}]}
+  Q-35: {proof: [{scenario: queue/QUEUE-SDK-DRAIN}, {scenario: queue/QUEUE-SDK-LEAVING}, {scenario: queue/QUEUE-SDK-PREFETCH}]}
   Q-38: {proof: [{scenario: queue/QUEUE-SDK-LEAVING}]}
   Q-39: {proof: [{test: sdk-templates/go/package/tests TestFailingHandlerIsLogged}, {test: sdk-templates/go/package/tests TestTraceContextReachesTheHandler}]}
   Q-77: {proof: [{test: sdk-templates/go/package/tests TestPollsAndRenewalsAreBackgroundOperations}, {test: sdk-templates/go/package/tests TestProcessHookSurroundsHandlers}]}
+  # queue-sending.md
+  Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
+  Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
+  Q-02: {proof: [{test: broker/queue TestLargestBodyFitsEveryReply}, {scenario: queue/QUEUE-VALUES}]}
+  Q-40: {proof: [{test: broker/queue TestOptionsOutlastARestart}, {test: broker/queue TestInvalidOptionsStoreNothing}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-43: {proof: [{test: broker/commit TestUploadedBatchOutlastsItsUpload}, {test: broker/commit TestInvalidUploadChangesNothing}, {test: broker/queue TestBatchIsStoredWholeOrNotAtAll}, {test: broker/store TestPowerCut}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-53: {proof: [{scenario: commit/SYNC-LEVELS}, {scenario: commit/SYNC-KILL}, {test: broker/commit TestPowerCutKeepsAllBeforeASync}, {test: broker/commit TestDuplicateOfABufferedMessageIsStored}]}
+  Q-03: {proof: [{test: broker/queue TestDelay}, {test: broker/queue TestDelayAcrossARestart}, {test: broker/queue TestManyDelaysInOneSecond}, {scenario: queue/QUEUE-NOTIFY}, {scenario: queue/QUEUE-PARKED}, {scenario: queue/QUEUE-VALUES}]}
+  Q-65: {proof: [{test: broker/queue TestTimesInMilliseconds}, {scenario: queue/CONTROL-TIMES}]}
+  Q-41: {proof: [{test: broker/queue TestExpiry}, {test: broker/queue TestExpiredBacklogIsNeverDelivered}, {scenario: queue/QUEUE-OPTIONS}]}
+  Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
+  Q-54: {proof: [{test: broker/queue TestKeysExpireEachAfterItsLifetime}, {test: broker/queue TestLaterSequenceNeverShortensALifetime}, {test: broker/queue TestLongKeysLeaveRoomForOthers}, {scenario: queue/QUEUE-KEY-LIFETIME}, {scenario: queue/JOBS-SDK-KEY-LIFETIME}]}
+  Q-55: {proof: [{test: broker/queue TestLifetimesWaitForOlderNodes}, {test: broker/cluster/agreement TestOlderNodesAreKnownOrPossible}, {test: broker/cluster TestKeyLifetimesWaitForAllVotersAndOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
+  # queue.md
+  Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
+  Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
+  Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
+  Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
+  Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
+  Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}
