@@ -25,8 +25,8 @@ func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wir
 	})
 }
 
-// reserved returns the job that an EXTEND or COMPLETE names, or answers why there is none (queue.md
-// section 4, Q-21).
+// reserved returns the job that an EXTEND or COMPLETE names, or answers why there is none (queue-delivery.md
+// section 3, Q-21).
 func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, token uint64, now clock.Instant) *backlog.Job {
 	f.Serve(now)
 	q := f.Jobs.Queue(r.Path())

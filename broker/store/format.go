@@ -22,7 +22,7 @@ type Format struct {
 type History []Format
 
 // Formats returns the formats of this program, which writes the last one. Every new table or layout
-// appends a format. Existing entries never change, because a later release may have to resume an
+// appends a format. Released entries never change, because a later release may have to resume an
 // interrupted migration. See docs/development/change-a-layout.md.
 func Formats() History {
 	return History{

@@ -21,7 +21,7 @@ func Load(fsys fs.FS) (*Spec, error) { return LoadIndex(fsys, "fitz.yaml") }
 
 // LoadIndex is Load for an index of another name.
 func LoadIndex(fsys fs.FS, index string) (*Spec, error) {
-	l := &loader{fsys: fsys, sets: map[string]node{}, spec: &Spec{
+	l := &loader{fsys: fsys, formats: map[string]uint64{}, sets: map[string]node{}, spec: &Spec{
 		bounds: map[string]*bound{}, schemes: map[string]*scheme{}, byName: map[string]*message{}, operations: map[string]operation{},
 	}}
 	l.load(index)
@@ -266,7 +266,6 @@ func (l *loader) wire(root node) {
 
 func (l *loader) capabilities(root node) {
 	w := &l.spec.wire
-	l.formats = map[string]uint64{}
 	for _, c := range root.get("capabilities").items() {
 		l.formats[c.get("name").str()] = c.get("format").num()
 		mask := uint64(1) << c.get("bit").num()

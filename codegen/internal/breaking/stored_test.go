@@ -45,3 +45,25 @@ func TestStoredStructGainsOnlyTrailingOptionalFields(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredFieldsOfARowOnlyGrow(t *testing.T) {
+	const (
+		size  = "{name: kept_size, type: u32, presence: tail_flag}"
+		count = "{name: kept_count, type: u64, presence: tail_flag}"
+		key   = "\nstored_fields:\n  kept: {fields: [" + size + "]}\n"
+	)
+	stored := replace{lease, "\nstructs:\n", key + "structs:\n"}
+	released := edited(t, stored)
+	for name, c := range map[string]struct{ from, to, want string }{
+		"appended field": {size, size + ", " + count, ""},
+		"inserted field": {size, count + ", " + size, "kept_count takes the place of kept_size"},
+		"wider number":   {"kept_size, type: u32", "kept_size, type: u64", "kept_size changes"},
+		"removed struct": {key, "\n", "kept_size is removed"},
+	} {
+		found, err := Compare(released, edited(t, stored, replace{lease, c.from, c.to}))
+		reported := len(found) == 1 && found[0].Rule == Stored && strings.Contains(found[0].Problem, c.want)
+		if err != nil || c.want == "" && len(found) > 0 || c.want != "" && !reported {
+			t.Errorf("%s: got %v, %v, want %q", name, found, err, c.want)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"runtime"
 	"strings"
 	"testing"
@@ -111,12 +112,8 @@ func expectStored(t *testing.T, cluster *localcluster.Cluster, leader *localclus
 	}
 }
 
-func text[T any](optional *T) string {
-	if optional == nil {
-		return "absent"
-	}
-	return fmt.Sprint(*optional)
-}
+// text formats a field of a result, which an SDK may show as a pointer.
+func text(field any) string { return fmt.Sprint(reflect.Indirect(reflect.ValueOf(field))) }
 
 func TestNewOptionAndSettingAreStored(t *testing.T) {
 	if runtime.GOOS != "linux" {
