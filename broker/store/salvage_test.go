@@ -37,6 +37,28 @@ func salvaged(tb testing.TB, files vfs.FS, keepOlder bool) (pairs, string) {
 	return must(readAll(must(disk.Check(o)))), lost.String()
 }
 
+// Reading the source takes most of a salvage's time. A copy that is abandoned then must not start as an empty broker.
+func TestStartRejectsASalvageThatWasInterruptedWhileReading(t *testing.T) {
+	files, _ := rewritten(t)
+	var survivor atomic.Pointer[vfs.MemFS]
+	o := directory(storetest.Watch(files, func(op errorfs.Op) error {
+		if strings.Contains(op.Path, "salvage.tmp") { // where it collects what it reads
+			survivor.CompareAndSwap(nil, clone(files, 0))
+		}
+		return nil
+	}))
+	o.Dir = "new"
+	if err := (disk.Salvage{From: "data", Lost: func(string) {}}).Run(o); err != nil {
+		t.Fatal(err)
+	}
+	o.FS = survivor.Load()
+	e, err := disk.Open(o)
+	if err == nil {
+		t.Fatalf("it starts with %d pairs", len(must(readAll(e))))
+	}
+	expectRefused(t, err, "new/VERSION", "an interrupted restore or salvage")
+}
+
 // rewritten returns a directory whose keys were set, overwritten and deleted across several tables and a log, and its pairs.
 func rewritten(t *testing.T) (*vfs.MemFS, pairs) {
 	files, all, random := vfs.NewCrashableMem(), pairs{}, rand.New(rand.NewPCG(1, 0))

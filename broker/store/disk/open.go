@@ -235,7 +235,7 @@ func (e *engine) verify() (served bool, err error) {
 	case present.count < e.writes:
 		return served, damaged(strings.Join(e.files("MANIFEST-", ".log"), " or "), fmt.Errorf("%d of %d writes are missing", e.writes-present.count, e.writes))
 	case !served && e.writes > 0:
-		return false, damaged(e.witnessFile(), errors.New("it is missing, as after an interrupted restore"))
+		return false, damaged(e.witnessFile(), errors.New("it is missing, as after an interrupted restore or salvage"))
 	}
 	return served, nil
 }

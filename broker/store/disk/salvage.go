@@ -87,6 +87,9 @@ func (s Salvage) copy(source, to *engine) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := to.beginFilling(); err != nil { // before the long reading, or an interrupted copy would start empty
+		return err
+	}
 	if run.files, err = source.openFiles(); err != nil {
 		return err
 	}
@@ -99,9 +102,6 @@ func (s Salvage) copy(source, to *engine) (err error) {
 		return err
 	}
 	if err := run.readLogs(synced); err != nil {
-		return err
-	}
-	if err := to.beginFilling(); err != nil {
 		return err
 	}
 	if err := run.copyRows(to); err != nil {
