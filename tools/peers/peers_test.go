@@ -234,6 +234,37 @@ func TestRunFailsOnlyIfARowIsSlowerTwice(t *testing.T) {
 	}
 }
 
+func TestRowThatIsSlowerOnlyInItsGroupsRepetitionPasses(t *testing.T) {
+	left := [][2]float64{{80, 100}, {100, 80}}
+	_, err := confirmSpeed(func() (results []result, _ error) {
+		for _, rate := range left[0] {
+			ours := rounds{{Figure: rate, Operations: 1, Wall: 1}}
+			results = append(results, result{Ours: ours, Theirs: ours, Released: rounds{{Figure: 100, Operations: 1, Wall: 1}}})
+		}
+		left = left[1:]
+		return results, nil
+	})
+	if err != nil || len(left) > 0 {
+		t.Error(err, left)
+	}
+}
+
+func TestSlowerRowFailsTheRunUnlessThatIsAllowed(t *testing.T) {
+	operations := map[string]int{"new": 1, "old": 1e12} // no stall of the machine makes up for that
+	side := func(b *bench) (*load, error) {
+		count := operations[b.broker]
+		return oneStep(nil, func() (int, error) { return count, nil }), nil
+	}
+	for allowed, want := range map[bool]error{false: errSlower, true: nil} {
+		rep, o := new(report), &options{rounds: 2, fitzd: "new", release: "old", allowSlower: allowed}
+		slower := part{"row", func(ctx context.Context) error { return rep.measureGroup(ctx, o, []row{{ours: side, peer: side}}) }}
+		err := runParts(t.Context(), []part{slower}, func() error { return nil })
+		if !errors.Is(err, want) || len(rep.Rows) != 1 || !rep.Rows[0].Slower() {
+			t.Error(allowed, err, rep.Rows)
+		}
+	}
+}
+
 // A row that needs a new request may be listed here until the release that has it.
 func TestEveryRowWithABrokerIsComparedWithTheRelease(t *testing.T) {
 	unreleased := map[string][]string{"0.4.0": nil}[releaseVersion]

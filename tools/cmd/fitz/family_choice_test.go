@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -220,6 +221,24 @@ func TestRemovalActsInTheJWTsFamilyIfItsTokensCannotBeCompared(t *testing.T) {
 	two.ok("kv put kv://r/a/k a b", "")
 	mixed.environ = mixed.environ[:2] // without the admin address
 	mixed.steps(step{line: "kv del kv://r/a/k a", message: "not compared with the admin token's: set " + fitz.EnvAdminURL})
+}
+
+// Each request to an admin interface that does not answer costs the lookup's timeout.
+func TestRemovalAsksAFailedAdminInterfaceOnlyOnce(t *testing.T) {
+	t.Parallel()
+	s := newTenants(t)
+	s.shell("", s.jwt[2]).ok("kv put kv://r/a/k a b", "")
+	var requests atomic.Int32
+	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requests.Add(1)
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(failing.Close)
+	s.admin = failing.URL
+	s.shell(tokenOfOne, s.jwt[2]).steps(step{line: "kv del kv://r/a/k a", message: "not compared"})
+	if got := requests.Load(); got != 1 {
+		t.Errorf("%d requests", got)
+	}
 }
 
 func TestPurgeSparesTheOtherFamily(t *testing.T) {
