@@ -8,9 +8,10 @@ import signal
 import subprocess
 import sys
 import threading
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable, Generator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, suppress
+from functools import partial
 from typing import Any
 
 import pytest
@@ -323,6 +324,104 @@ def test_a_blocking_drain_waits_for_a_block_until_its_own_timeout(broker: dict[s
             Background.current().run(lambda: clock.pass_time(2 * CLEANUP))
             assert client.lease.query(lease.route).held
         draining[0].result()
+
+
+@contextmanager
+def handling_sigterm(form: str, stop: Callable[[], object]) -> Generator[None]:
+    def deleting(number: int, frame: object) -> None:
+        del number, frame
+        stop()
+
+    def once(*_: object) -> None:
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        stop()
+
+    def calling(function: Callable[[], object], _number: int, _frame: object) -> None:
+        function()
+
+    handlers = {"deleting": deleting, "once": once, "partial": partial(calling, stop)}
+    previous = signal.signal(signal.SIGTERM, handlers[form])
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGTERM, previous)
+
+
+def is_taken(other: sync.Client, taken: str) -> bool:
+    return other.lease.query(taken).held if taken.startswith("lease") else bool(other.kv.get(taken, "leader"))
+
+
+@kinds
+@pytest.mark.parametrize("shutdown", [sync.Client.close, sync.Client.drain])
+@pytest.mark.parametrize("form", ["deleting", "once", "partial"])
+def test_a_signal_handlers_shutdown_keeps_the_interrupted_block_leading(
+    broker: dict[str, str], kind: str, shutdown: Any, form: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    with sync.connect(broker["tcp"]) as other, sync.connect(broker["tcp"], clock=ManualClock()) as client:
+        leader, jobs = Leader(client, kind), route("queue")  # pyright: ignore[reportArgumentType]
+        with (
+            handling_sigterm(form, lambda: shutdown(client)),
+            pytest.raises(FitzError, match="lost"),
+            leader.take(client) as held,
+        ):
+            client.queue.outbox(jobs).put("")
+            for _signal in range(2):
+                signal.raise_signal(signal.SIGTERM)
+                assert (held.state, is_taken(other, leader.route), other.queue.info(jobs).ready) == ("lost", True, 1)
+        client.close()
+        assert (client.status.state, is_taken(other, leader.route), overdue(caplog)) == ("closed", False, [])
+
+
+@kinds
+@pytest.mark.parametrize(("shutdown", "time"), [(sync.Client.close, 0.25), (sync.Client.drain, 4)])
+def test_an_interrupted_block_that_does_not_end_is_released_with_a_warning(
+    broker: dict[str, str], kind: str, shutdown: Any, time: float, caplog: pytest.LogCaptureFixture
+) -> None:
+    clock = ManualClock()
+    with sync.connect(broker["tcp"]) as other, sync.connect(broker["tcp"], clock=clock, close_timeout=1) as client:
+        leader = Leader(client, kind)  # pyright: ignore[reportArgumentType]
+        with (
+            handling_sigterm("once", lambda: shutdown(client)),
+            pytest.raises(FitzError, match="lost"),
+            leader.take(client),
+            client.status_changes() as changes,
+        ):
+            signal.raise_signal(signal.SIGTERM)
+            Background.current().run(lambda: clock.pass_time(time - 0.125))
+            assert is_taken(other, leader.route)
+            Background.current().run(lambda: clock.pass_time(0.125))
+            assert list(changes)[-1].state == "closed"
+            assert (is_taken(other, leader.route), len(overdue(caplog))) == (False, 1)
+
+
+@pytest.mark.parametrize("wait", ["receive", "follow", "subscribe"])
+def test_a_signal_handlers_shutdown_ends_the_wait_of_the_interrupted_block(
+    broker: dict[str, str], wait: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    with sync.connect(broker["tcp"]) as other, sync.connect(broker["tcp"], clock=ManualClock()) as client:
+        waits: dict[str, Callable[[], object]] = {
+            "receive": lambda: client.queue.receive(route("queue"), wait=300),
+            "follow": lambda: list(client.stream.follow(route("stream"))),
+            "subscribe": lambda: list(client.notice.subscribe(route("notice"))),
+        }
+
+        def signal_once_waiting() -> None:
+            while client.stats().pending + client.stats().registrations == 0:
+                other.lease.query(lease.route)
+            signal.raise_signal(signal.SIGTERM)
+
+        with (
+            handling_sigterm("once", client.drain),
+            ThreadPoolExecutor() as threads,
+            pytest.raises(fitzwire.LeaseLost),
+            client.lease.acquire(route("lease"), ttl=30) as lease,
+        ):
+            signalling = threads.submit(signal_once_waiting)
+            with suppress(fitzwire.ConnectionClosed, fitzwire.SubscriptionLost):
+                waits[wait]()
+            signalling.result()
+            assert is_taken(other, lease.route)
+        assert overdue(caplog) == []
 
 
 def test_ctrl_break_drains(broker: dict[str, str]) -> None:

@@ -5,12 +5,13 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Awaitable, Callable
 
 from ._base.clock import Seconds, first
 from ._base.error import FitzError
 from ._base.failures import failure
 from ._core.engine import Engine
-from ._core.holders import Holders
+from ._core.holders import ENCLOSING, Holders
 from ._core.session import Session
 from ._gen.defaults import DRAIN_HOLDER_FACTOR
 from ._kv.held import Holds
@@ -48,6 +49,30 @@ def cleanup_time(engine: Engine) -> Seconds:
     return engine.close_timeout / 4
 
 
+def drain_time(engine: Engine) -> Seconds:
+    """Returns how long a drain without a time limit waits for the blocks that it has cancelled."""
+    return engine.close_timeout * DRAIN_HOLDER_FACTOR
+
+
+async def from_signal_handler(engine: Engine, shut_down: Callable[[], Awaitable[None]], time: Seconds) -> None:
+    """Runs a shutdown for a signal handler, but returns before the release under a block that it has interrupted.
+
+    That block continues only when the handler returns. It then has so much time to end.
+    """
+    holders = engine.state(Holders)
+    if not holders.mark_interrupted(time):
+        return await shut_down()
+    ENCLOSING.set(())  # only in this task's copy of the context
+    running = asyncio.ensure_future(shut_down())
+    try:
+        await first(engine.clock, None, running, holders.resumed)
+    finally:
+        running.cancel()
+        engine.close()  # also if the task had not started
+    if running.done():
+        running.result()
+
+
 async def drain(engine: Engine, limited: bool = False) -> None:
     """Waits for the work that has begun, and then closes the client, also when it is cancelled.
 
@@ -70,7 +95,7 @@ async def finish_work(engine: Engine, limited: bool) -> None:
     for drained in serving:  # first: handlers may need the client, and the leases
         await first(engine.clock, None, drained, engine.life)
     holders.dismiss_others(closed)  # next: a leader's last write may need the client, and an outbox
-    await holders.wait(None if limited else engine.clock.now() + engine.close_timeout * DRAIN_HOLDER_FACTOR)
+    await holders.wait(None if limited else engine.clock.now() + drain_time(engine))
     if engine.closed is None:  # or a close has taken over, with its own deadline
         holders.release_overdue(closed)
     outboxes.sealed = closed
@@ -108,6 +133,8 @@ async def close(engine: Engine) -> None:
     engine.life.set_result(None)
     for consumer in list(consumers.running):
         consumer.outcomes.abandon()
+    if holders.any_interrupted and session is not None:
+        await finish_interrupted(engine, engine.latest or session, closed)
     engine.stop_reconnecting()
     link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
     if session is not None:
@@ -118,6 +145,15 @@ async def close(engine: Engine) -> None:
     for worker in list(engine.state(Rpc).workers):  # the handlers are cancelled and clean up
         await first(clock, end - clock.now(), worker.drain())
     engine.set_status("closed", reason=closed)
+
+
+async def finish_interrupted(engine: Engine, session: Session, closed: FitzError) -> None:
+    """Keeps the session only for the leases and keys of the blocks that a signal handler has interrupted."""
+    session.abandon_work(closed)  # a block cannot end while it waits in a receive or a subscription
+    await engine.state(Holders).wait_for_interrupted(closed)
+    late = engine.clock.now() + cleanup_time(engine)
+    await engine.state(Leases).await_releases(session, late)
+    await engine.state(Holds).await_releases(session, late)
 
 
 def reject_new_work(engine: Engine) -> FitzError:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Generator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -36,6 +37,10 @@ class Holders(Service):
         """Why no block begins any more."""
         self._calls: dict[Tenure[Any], set[object]] = {}  # with the block's calls that wait for the shutdown
         self._changed = Bell()
+        self._interrupted: set[Tenure[Any]] = set()  # whose blocks stand still until a signal handler returns
+        self._resumed_time: Seconds = 0
+        self.resumed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        """Done when the shutdown has nothing left to wait for but the interrupted blocks."""
 
     def __contains__(self, tenure: Tenure[Any]) -> bool:
         return tenure in self._calls
@@ -60,8 +65,29 @@ class Holders(Service):
             for calls in own:
                 calls.discard(call)
 
+    def mark_interrupted(self, time: Seconds) -> bool:
+        """Leaves the blocks around a signal handler to `wait_for_interrupted`, and returns whether there are any."""
+        own = [one for one in ENCLOSING.get() if one in self._calls]
+        if own and not self.resumed.done():
+            self._interrupted.update(own)
+            self._resumed_time = time
+            self._changed.ring()
+        return bool(own)
+
+    @property
+    def any_interrupted(self) -> bool:
+        return bool(self._interrupted)
+
+    async def wait_for_interrupted(self, closed: FitzError) -> None:
+        """Lets the signal handler return, gives its blocks their time, and releases under those that still run."""
+        self._interrupted.clear()
+        self.resumed.set_result(None)
+        await self.wait(self.engine.clock.now() + self._resumed_time)
+        self.release_overdue(closed)
+        self.release_rest()
+
     def _awaited(self) -> list[Tenure[Any]]:
-        return [tenure for tenure, calls in self._calls.items() if not calls]
+        return [tenure for tenure, calls in self._calls.items() if not calls and tenure not in self._interrupted]
 
     def dismiss_others(self, closed: FitzError) -> None:
         """Tells the blocks to end, except those that are draining the client: a cancellation would end the drain."""
@@ -93,5 +119,5 @@ class Holders(Service):
 
     def release_rest(self) -> None:
         """Releases under the blocks that are closing the client."""
-        for tenure in list(self._calls):
+        for tenure in [one for one in self._calls if one not in self._interrupted]:
             tenure.release()

@@ -652,6 +652,13 @@ class Session:
         if self._finish(reason) and self._transport is not None:
             self._transport.close()
 
+    def abandon_work(self, closed: FitzError) -> None:
+        """Ends the registrations and requests as leaving would, except those with priority, such as renewals."""
+        self.registrations.end("client_closed", closed)
+        for call in [*reversed(self._lanes[False].line), *self._deferred, *self._pending.values()]:
+            if not call.op.priority:
+                self.give_up(call, changed(closed, outcome="unknown"))
+
     async def leave(self, reason: FitzError) -> None:
         """Ends the session in order, so that the broker knows at once, and waits until the connection has ended."""
         if self._transport is None:

@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import wraps
-from typing import TYPE_CHECKING, ParamSpec, Self, Unpack
+from typing import TYPE_CHECKING, ParamSpec, Self, TypeAlias, Unpack
 
 import fitzwire
 
 from .. import _shutdown
 from .._base.clock import Seconds
-from .._base.trap import trapping
+from .._base.trap import is_in_signal_handler, trapping
 from .._client import ClientStats, engine_of
 from .._commit.client import Commit
-from .._core.engine import ConnStatus
+from .._core.engine import ConnStatus, Engine
+from .._core.holders import ENCLOSING
 from .._core.options import GivenOptions, Options
 from .._durable.levels import Level
 from .._gen.blocking import GeneratedDomains
@@ -34,6 +35,20 @@ from ._schedule import ScheduleClient
 from ._stream import StreamClient
 
 P = ParamSpec("P")
+
+ShutDown: TypeAlias = Callable[[fitzwire.Client], Awaitable[None]]
+
+
+def sparing_interrupted(shut_down: ShutDown, time: Callable[[Engine], Seconds]) -> ShutDown:
+    """Keeps a signal handler's shutdown from counting as a call of the block that the signal has interrupted."""
+    if not (ENCLOSING.get() and is_in_signal_handler()):
+        return shut_down
+
+    async def spare(client: fitzwire.Client) -> None:
+        engine = engine_of(client)
+        await _shutdown.from_signal_handler(engine, lambda: shut_down(client), time(engine))
+
+    return spare
 
 
 class Client(GeneratedDomains):
@@ -98,20 +113,27 @@ class Client(GeneratedDomains):
 
         After the handlers, it signals the loss to the `with` blocks of leases and held keys, and waits for them: until
         the timeout, or without one for four times the close timeout. They can still use the client.
+
+        In a signal handler it treats the interrupted block as `close` does, but gives it four times the close timeout.
         """
 
         async def drain(client: fitzwire.Client) -> None:
             await _shutdown.drain(engine_of(client), limited=timeout is not None)
 
-        Background.current().wait(lambda: self._connection.finish(drain), timeout)
+        shut_down = sparing_interrupted(drain, _shutdown.drain_time)
+        Background.current().wait(lambda: self._connection.finish(shut_down), timeout)
 
     def close(self) -> None:
         """Releases every lease, flushes the outboxes and ends the session, within the close timeout.
 
         If another thread is in the `with` block of a lease or a held key, its `state` becomes "lost" first. The release
         follows when the block has ended, or with a warning after a quarter of the close timeout.
+
+        The same holds for a block that a signal handler has interrupted to call this. The call then returns first,
+        so that the block can end.
         """
-        Background.current().end(lambda: self._connection.finish(fitzwire.Client.aclose))
+        shut_down = sparing_interrupted(fitzwire.Client.aclose, _shutdown.cleanup_time)
+        Background.current().end(lambda: self._connection.finish(shut_down))
 
     def __enter__(self) -> Self:
         return self

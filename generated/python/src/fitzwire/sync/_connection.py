@@ -79,7 +79,8 @@ class Connection:
             client = self._client
         if client is not None:
             await close(client)
-            Background.current().clients.discard(client)
+            if client.status.state == "closed":  # a signal handler may leave the close's end to the exit
+                Background.current().clients.discard(client)
 
     def __del__(self) -> None:
         if self._client is not None and not self._closed and self._loop is not None and self._loop.alive:

@@ -1,12 +1,14 @@
-"""Handles SIGTERM, Ctrl-C and Ctrl-Break for a while, in this process only."""
+"""Handles SIGTERM, Ctrl-C and Ctrl-Break for a while, in this process only, and recognises the program's handlers."""
 
 from __future__ import annotations
 
+import inspect
 import os
 import signal
 import threading
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
+from types import FrameType
 from typing import Any, Final
 
 from .failures import invalid
@@ -66,6 +68,28 @@ def restore() -> None:
     while PREVIOUS:
         number, handler = PREVIOUS.popitem()
         signal.signal(number, signal.SIG_DFL if handler is None else handler)
+
+
+def is_in_signal_handler() -> bool:
+    """Whether the caller runs in a signal handler.
+
+    Python has no flag for that. A handler is still registered, or still has the frame below it as an argument.
+    """
+    registered = {getattr(signal.getsignal(number), "__code__", None) for number in signal.valid_signals()}
+    frame = inspect.currentframe()
+    while frame is not None and frame.f_back is not None:
+        if frame.f_code in registered or has_argument(frame, frame.f_back):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def has_argument(frame: FrameType, value: object) -> bool:
+    names, rest, _, values = inspect.getargvalues(frame)
+    arguments = [values.get(name) for name in names]
+    if rest is not None and type(values.get(rest)) is tuple:
+        arguments.extend(values[rest])
+    return any(one is value for one in arguments)
 
 
 def block_for_fork() -> None:
