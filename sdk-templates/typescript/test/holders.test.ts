@@ -248,6 +248,18 @@ test("a drain takes a key's last value, and gives a function longer than a handl
   await drained;
 });
 
+for (const way of ['close', 'drain'] as const) {
+  test(`releasing a key in time for a ${way} does not reject, which would end the process`, async (t) => {
+    const { client, warnings } = await service(t);
+    const held = await kv(client).hold(newRoute('kv'), 'leader', '', ttlMs);
+    const leading = once(held.signal, 'abort').then(() => held.release());
+    await client[way]();
+    await leading;
+    await held.release();
+    assert.deepEqual([await handles.key.isTaken(held.route), warnings()], [false, []]);
+  });
+}
+
 const leaders = {
   'a handle': `
     const lease = await client.lease.acquire(route, { ttlMs: 60_000 });

@@ -127,7 +127,7 @@ export class Holding extends Tenure<FitzError, unknown> {
     if (this.#end()) this.#released = this.#claims.release(this.claim);
     if (this.lost !== undefined) throw this.lost;
     if ((await this.#released) === false) throw holdLost(this.claim, 'the key had expired or was written by another');
-    if (this.cancelled !== undefined) throw this.cancelled;
+    if (this.#released === undefined && this.cancelled !== undefined) throw this.cancelled; // the shutdown released it
   }
 }
 
@@ -209,7 +209,8 @@ export class HeldKey implements AsyncDisposable {
   /**
    * Deletes the key. The hold has ended here at once, and the promise waits for the broker, at most for the request
    * timeout; when the signal aborts first, the release continues. It can be called again, and rejects with
-   * `kv.hold_lost` if the key was lost. A key whose signal a shutdown has aborted is deleted before that rejection.
+   * `kv.hold_lost` if the key was lost. A key whose signal a shutdown has aborted is lost only once the
+   * shutdown's time is up: until then this call succeeds.
    */
   release(options: CallOptions = {}): Promise<void> {
     const { engine } = this.#holding;
