@@ -42,14 +42,14 @@ internal sealed class Holders(Engine engine) : Service
 
     /// <summary>
     /// Adds the function that the calling async method is about to run, until its lease ends. It throws if a shutdown
-    /// has begun to cancel functions.
+    /// has begun to cancel functions. It must not be async, or the mark on the caller's flow would end with it.
     /// </summary>
     public void Enter(ITenure tenure, CancellationTokenSource working) => engine.Loop.Do(() =>
     {
         ThrowIfClosed();
         Scope scope = Open(tenure);
         scope.Working = working;
-        MarkCaller(scope);
+        Inside.Value = [.. (Inside.Value ?? []).Where(outer => !outer.Tenure.Life.IsCancellationRequested), scope];
     });
 
     /// <summary>
@@ -75,14 +75,6 @@ internal sealed class Holders(Engine engine) : Service
             _changed.Ring();
         });
         return scope;
-    }
-
-    /// <summary>Marks the caller's flow as the scope's work. An async caller would keep the mark to itself.</summary>
-    private static void MarkCaller(Scope scope)
-    {
-        Scope[] marked = Inside.Value ?? [];
-        if (marked.Contains(scope)) return;
-        Inside.Value = [.. marked.Where(outer => !outer.Tenure.Life.IsCancellationRequested), scope];
     }
 
     /// <summary>Keeps shutdowns from waiting for the caller's own work, until the result is disposed.</summary>
