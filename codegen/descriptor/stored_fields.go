@@ -86,23 +86,41 @@ func (p *Protocol) fillStored(r *Record) error {
 	return nil
 }
 
-// addStoredSet rejects a field that the broker would accept and then forget. A field under a user's own capability
-// may go without a format, because that user's code may handle it.
+// byPosition has the fields of each set that the broker's own encoders store. They date from formats 1 to 13, so the
+// lists never grow.
+var byPosition = map[string][]string{
+	"job_options": {"priority", "group", "unique", "replace", "keep_finished", "default_keep_finished"},
+	"policy_settings": {
+		"paused", "concurrency", "rate", "rate_period", "burst", "group_concurrency", "max_attempts", "first_backoff",
+		"longest_backoff", "keep_finished", "keep_dead", "group_rate", "group_rate_period", "hold_on_dead", "endings",
+	},
+}
+
+// addStoredSet rejects a field that the broker would accept and then forget. A job's option under a user's own
+// capability may go without a format, because that user's code may handle it. It stays out of the set: a schedule with
+// only that option would get an empty row, which counts as corrupt.
 func (p *Protocol) addStoredSet(d *Domain, set *model.FieldSet, includers []*Record) error {
 	s, owner := &StoredSet{FieldSet: set, Records: includers}, &Record{Domain: d, Part: StructPart}
 	for _, declared := range set.Fields {
-		k := p.Capability(declared.Needs)
-		if k != nil && k.Format == 0 && (p.UserRanges == nil || !p.UserRanges.Capabilities.Has(k.Bit)) {
+		if k := p.Capability(declared.Needs); k != nil && k.Format == 0 {
+			if set.Name == "job_options" && p.UserRanges != nil && p.UserRanges.Capabilities.Has(k.Bit) {
+				continue
+			}
 			return Remedyf(k.Pos, "give it the format in which "+declared.Name+" is stored",
 				"the capability %s has no format, so the broker would forget %s", k.Name, declared.Name)
+		}
+		lacksIt := func(r *Record) bool {
+			return slices.Contains(r.Domain.StoredFields, r) && r.Value(declared.Name) == nil
+		}
+		if i := slices.IndexFunc(includers, lacksIt); i >= 0 && !slices.Contains(byPosition[set.Name], declared.Name) {
+			return Remedyf(declared.Pos, "give it a capability whose format is at least the from_format of "+includers[i].Name,
+				"%s has no place for %s, so the broker would forget it", includers[i].Name, declared.Name)
 		}
 		f, err := p.field(owner, declared)
 		if err != nil {
 			return err
 		}
-		if f.Scalar() {
-			s.Fields, owner.Fields = append(s.Fields, f), append(owner.Fields, f)
-		}
+		s.Fields, owner.Fields = append(s.Fields, f), append(owner.Fields, f)
 	}
 	p.StoredSets = append(p.StoredSets, s)
 	return nil
