@@ -18,6 +18,7 @@ import (
 const (
 	root      = "../../.."
 	indexFile = "spec/fitz.yaml"
+	wireFile  = "spec/wire.yaml"
 	queueFile = "spec/domains/queue.yaml"
 	trialFile = "spec/domains/trial.yaml"
 )
@@ -179,6 +180,10 @@ func (p probes) jobTree(t *testing.T) *overlay.FS {
 		t.Fatalf("%s has no field set job_options", queueFile)
 	}
 	tree.Put(queueFile, []byte(queue[:at[2]]+p.render(t, "job_options", 0)+queue[at[3]:]))
+	// Only a user's capability may give a job an option that no data format stores.
+	const head = "\ncapabilities:\n"
+	const own = "  - {bit: 63, name: a_capability, announced: true, needs: lifecycle, doc: Options of a job.}\n"
+	tree.Put(wireFile, []byte(strings.Replace(read(t, tree, wireFile), head, head+own, 1)))
 	return tree
 }
 
