@@ -5845,6 +5845,18 @@
     put: |-
       case !fault("flow.sdk-cancelled-wait-released") && isContext(err) &&
 
+- id: flow.sdk-failure-overtakes-steps
+  side: sdk
+  breaks: [Q-157]
+  what: fails an attempt while its steps still run
+  killed_by: [FLOW-SDK-CONCURRENT]
+  edits:
+  - file: generated/go/fitz/queue_step_gate.go
+    find: |-
+      if redelivered &&
+    put: |-
+      if redelivered && !fault("flow.sdk-failure-overtakes-steps") &&
+
 - id: flow.sdk-after-dropped
   side: sdk
   breaks: [Q-153]

@@ -261,6 +261,7 @@ clauses:
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
   Q-155: {proof: [{scenario: queue/FLOW-SDK-OUTAGE}, {scenario: queue/FLOW-SDK-INTERRUPTED}, {test: sdk-templates/go/package/tests TestInterruptedStepBlocksTheOthersAndSnoozesTheJob}]}
   Q-156: {proof: [{scenario: queue/FLOW-SDK-WARNINGS}]}
+  Q-157: {proof: [{scenario: queue/FLOW-SDK-CONCURRENT}, {scenario: queue/FLOW-SDK-CONCURRENT-LIMIT}]}
   # job-control.md
   Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
   Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}

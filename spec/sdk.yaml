@@ -63,6 +63,8 @@ defaults:
   queue_log_interval: {value: 10, unit: s, clause: Q-39}          # between log records of one kind from a consumer or an outbox
   queue_fetch_pause: {value: 5, unit: s, clause: T-46}            # how long a job is snoozed after its body could not be fetched
   queue_step_pause: {value: 5, unit: s, clause: Q-155}            # how long a job is snoozed after a request for a step was interrupted
+  queue_wait_join_max: {value: 3600, unit: s, clause: Q-157}      # how long a wait holds back for running steps
+  queue_failure_join_max: {value: 30, unit: s, clause: Q-157}     # how long the outcome of a failed handler does
   queue_undecodable_attempts: {value: 24, unit: attempts, clause: Q-90}   # about an hour of backoff, for a broker without job_endings
   queue_keyed_resend: {value: 10, unit: s, clause: Q-30}          # how long after its first write a send with a key may be resent
   result_keep: {value: 86400, unit: s}                            # how long a typed queue with a result type keeps a finished job
@@ -193,6 +195,7 @@ telemetry:                          # what traces, metrics and events are called
     queue_consumer_failed: {name: fitz.queue.consumer_failed, doc: A consumer stopped with an error.}
     queue_step_repeated: {name: fitz.queue.step_repeated, doc: "A handler used the name of a step twice, and got the first result again."}
     queue_step_after_failure: {name: fitz.queue.step_after_failure, doc: "A handler began a step after another had failed, although a retry runs the failed step again."}
+    queue_step_overdue: {name: fitz.queue.step_overdue, doc: "A wait or a failed handler has stopped waiting for a running step, which may run again."}
     outbox_resent: {name: fitz.outbox.resent, doc: An outbox resends messages that may already be stored; the count is how many.}
     outbox_abandoned: {name: fitz.outbox.abandoned, doc: An outbox abandoned messages that may not be stored; the count is how many.}
     unknown_option: {name: fitz.unknown_option, doc: A JavaScript program passed an option that does not exist.}

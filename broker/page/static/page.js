@@ -1538,7 +1538,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x1e9f2fa095ab2185n;
+var specFingerprint = 0x07ca8978eb9570a1n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -54,6 +54,8 @@ const (
 	DefaultQueueLogInterval          = 10 * time.Second
 	DefaultQueueFetchPause           = 5 * time.Second         // T-46
 	DefaultQueueStepPause            = 5 * time.Second
+	DefaultQueueWaitJoinMax          = 3600 * time.Second
+	DefaultQueueFailureJoinMax       = 30 * time.Second
 	DefaultQueueUndecodableAttempts  = 24                      // attempts, Q-90
 	DefaultQueueKeyedResend          = 10 * time.Second
 	DefaultResultKeep                = 86400 * time.Second

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x1e9f2fa095ab2185
+	SpecFingerprint uint64 = 0x07ca8978eb9570a1
 	HelloVersion           = 1
 )
 

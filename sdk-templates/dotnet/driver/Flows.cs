@@ -26,10 +26,11 @@ internal static partial class Commands
             return new() { ["ran"] = ran, ["failed"] = true };
         }
 
-        Task<byte[]> Run(CancellationToken _)
+        async Task<byte[]> Run(CancellationToken cancellationToken)
         {
             ran = true;
-            return call.Args.Fail is null ? Task.FromResult(Bytes(call.Args.Bytes)) : throw own;
+            await Task.Delay(Arguments.Time(call.Args.DelayMs), call.Driver.Time.Clock, cancellationToken);
+            return call.Args.Fail is null ? Bytes(call.Args.Bytes) : throw own;
         }
     }
 

@@ -112,7 +112,7 @@ func init() {
 		"queue.pause":      onMessage(pauseMessage),
 		"queue.set_result": onMessage(setResult),
 		"queue.progress":   onMessage(reportProgress),
-		"queue.step":       askMessage(runStep),
+		"queue.step":       stepCommand,
 		"queue.wait_step":  askMessage(waitForStep),
 		"queue.sleep":      askMessage(sleepInStep),
 		"queue.results":    askMessage(stepResults),

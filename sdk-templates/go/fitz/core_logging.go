@@ -12,6 +12,7 @@ import (
 const (
 	heldKeyLost      = "held key was lost"
 	stepAfterFailure = "step begins after another failed; a retry runs the failed step again, so return its failure as a value"
+	stepOverdue      = "step still runs, but its job no longer waits for it; it may run again"
 )
 
 // alertRecords describes the log records of alerts: events that are logged even if the program has set no logger.
@@ -27,6 +28,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
 	sdk.EventQueueStepRepeated:       {slog.LevelWarn, "step name is used twice; the second use returns the first result"},
 	sdk.EventQueueStepAfterFailure:   {slog.LevelWarn, stepAfterFailure},
+	sdk.EventQueueStepOverdue:        {slog.LevelWarn, stepOverdue},
 	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventLeaseLost:               {slog.LevelWarn, heldKeyLost}, // a lease's loss is no alert
 	sdk.EventKVKeyPermanent:          {slog.LevelWarn, "key is permanent: nobody can hold it until it is deleted"},

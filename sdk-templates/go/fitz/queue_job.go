@@ -42,6 +42,8 @@ type job struct {
 	suspended bool           // AWAIT has ended its reservation, so the handler's result means nothing
 	waits     []*pendingWait // in flight
 
+	stepsClosed bool // the handler has failed, and only its running steps may finish
+
 	stepInterruptions
 	stepHistory
 	jobRenewal
@@ -133,6 +135,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		if j.awaiting.Load() > 0 {
 			k.failCancelledWaits(j)
 		}
+		j.finishSteps(err != nil)
 		if processed != nil {
 			processed(k.attemptError(j, err))
 		}

@@ -107,6 +107,9 @@ func (d *delivery) checkpoint(
 			return nil, d.invalidStep(name, "is a step of jobs, so it takes no value")
 		}
 	}
+	if err := d.admitStep(name); err != nil { // the handler may have failed during the read
+		return nil, in(sdk.OpQueueSetStep, d.route, err)
+	}
 	value, err := d.runStep(ctx, name, run)
 	if err != nil {
 		return nil, err

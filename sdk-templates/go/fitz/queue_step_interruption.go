@@ -21,7 +21,8 @@ type interruptedStep struct {
 	cause error
 }
 
-// admitStep fails with handle.stale if the delivery has an outcome, or if a step with another name is interrupted.
+// admitStep fails with handle.stale if the delivery has an outcome, if its handler has failed, or if a step with
+// another name is interrupted.
 func (d *delivery) admitStep(name string) error {
 	j := d.job
 	if j == nil {
@@ -32,7 +33,7 @@ func (d *delivery) admitStep(name string) error {
 	if err := j.rejectStep(name); err != nil {
 		return err
 	}
-	if j.hasOutcome() {
+	if j.hasOutcome() || j.stepsClosed {
 		return errSettled
 	}
 	return nil

@@ -20,7 +20,8 @@ var errWaitInFlight = errors.New("the handler returned before its Wait or Sleep"
 // first call that has one, is rounded up to milliseconds, and is at most a year. Zero means no timeout, and a negative
 // one has passed.
 //
-// Calls of Step that other goroutines have begun finish first, for at most 5 minutes. If one fails, so does Wait.
+// Calls of Step that other goroutines have begun finish first, for at most an hour (queue_wait_join_max). If one fails,
+// so does Wait.
 //
 // If the step is not done, the job is suspended: Wait cancels the handler's context and fails with job.suspended, which
 // the handler should return. That uses no attempt and is not logged, and the handler's result settles nothing. When the
@@ -77,10 +78,14 @@ func (m *QueueMessage) awaitStep(
 	}
 	timeout = max(timeout, 0)
 	defer d.trackWait(ctx, name)()
-	if err := d.gate().beginWait(ctx, d.session.engine); err != nil {
+	overdue, err := d.gate().beginWait(ctx, d.session.engine)
+	if err != nil {
 		return nil, false, cmp.Or(d.noteInterruption(name, ctx.Err()), err)
 	}
 	defer d.gate().endWait()
+	if overdue {
+		d.warnOfOverdueStep("queue_wait_join_max")
+	}
 	if err := d.admitStep(name); err != nil { // a concurrent wait may have been interrupted meanwhile
 		return nil, false, in(op.Name, d.route, err)
 	}

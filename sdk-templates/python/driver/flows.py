@@ -24,9 +24,13 @@ def name_of(call: Call) -> str:
 async def queue_step(call: Call) -> Result:
     ran = False
 
-    def run() -> bytes:
+    async def run() -> bytes:
         nonlocal ran
         ran = True
+        if delay_ms := int(call.args.get("delay_ms") or 0):
+            passed = asyncio.Event()
+            call.driver.time.clock.call_later(delay_ms / 1000, passed.set)
+            await passed.wait()
         if call.args.get("fail"):
             raise StepFailed
         return body_of(call.args)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import threading
 from collections.abc import AsyncGenerator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from datetime import timedelta
@@ -323,6 +325,32 @@ def test_a_blocking_flow(broker: dict[str, str]) -> None:
             assert cancelled.get(timeout=30)
             orders.set_step(id, "approval", True)
             assert (orders.wait(id, 30).result, len(payments)) == ("(5, [3], Signal(value=True))", 1)
+
+
+@pytest.mark.parametrize("how", ["suspends", "fails"])
+def test_a_blocking_step_finishes_before_another_thread_ends_the_delivery(broker: dict[str, str], how: str) -> None:
+    started, states = threading.Event(), list[str]()
+
+    def pay(m: sync.QueueMessage) -> None:
+        m.sleep("nested", 0)  # it must not wait for its own step
+        started.set()
+        # Each round trip gives the other thread time to end the delivery.
+        states.extend(client.queue.get(m.route, m.id).state for _ in range(20))
+        client.queue.set_step(m.route, m.id, "paid", "")
+
+    def handle(m: sync.QueueMessage) -> None:
+        if started.is_set():
+            return
+        threads.submit(m.step, "pay", lambda: pay(m))
+        assert started.wait(30) and how == "suspends"
+        m.wait("paid")
+
+    with sync.connect(broker["tcp"]) as client, ThreadPoolExecutor() as threads:
+        orders = route("queue")
+        client.queue.configure(orders, first_backoff=0.001, keep_finished=60)
+        with client.queue.consume(orders, handle):
+            assert client.queue.wait(orders, client.queue.send(orders, ""), 30).state == "completed"
+    assert states == ["running"] * 20
 
 
 @pytest.mark.asyncio

@@ -9,8 +9,10 @@ export const flowCommands: Commands = {
   'queue.step': async (call) => {
     const failure = new Error('the step has failed');
     let ran = false;
-    const run = (): Uint8Array => {
+    const run = async (): Promise<Uint8Array> => {
       ran = true;
+      const { delayMs } = call.args;
+      if (delayMs) await new Promise<void>((resolve) => call.driver.time.clock.setTimer(delayMs, resolve));
       if (call.args.fail !== undefined) throw failure;
       return bodyOf(call.args);
     };

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x1e9f2fa095ab2185n;
+export const specFingerprint = 0x07ca8978eb9570a1n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -63,6 +63,8 @@ export const queueStuckLogIntervalMs = 60000; // Q-32
 export const queueLogIntervalMs = 10000;
 export const queueFetchPauseMs = 5000; // T-46
 export const queueStepPauseMs = 5000;
+export const queueWaitJoinMaxMs = 3600000;
+export const queueFailureJoinMaxMs = 30000;
 export const queueUndecodableAttempts = 24;
 export const queueKeyedResendMs = 10000;
 export const resultKeepMs = 86400000;

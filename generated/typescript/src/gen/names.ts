@@ -178,6 +178,7 @@ export type EventName =
   | 'fitz.queue.consumer_failed'
   | 'fitz.queue.step_repeated'
   | 'fitz.queue.step_after_failure'
+  | 'fitz.queue.step_overdue'
   | 'fitz.outbox.resent'
   | 'fitz.outbox.abandoned'
   | 'fitz.unknown_option';

@@ -6,7 +6,7 @@ import { failure, textOf } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 
 /** A likely mistake of a handler, which changes no behaviour. */
-export type StepWarning = 'fitz.queue.step_repeated' | 'fitz.queue.step_after_failure';
+export type StepWarning = 'fitz.queue.step_repeated' | 'fitz.queue.step_after_failure' | 'fitz.queue.step_overdue';
 
 /** The job that a history belongs to. */
 export interface StepSupervisor {

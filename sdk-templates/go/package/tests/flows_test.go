@@ -396,7 +396,7 @@ func TestWaitDoesNotJoinItsOwnStepForever(t *testing.T) {
 			return err
 		})
 		id := sendJob(t, c.Queue(), nil)
-		time.Sleep(5 * time.Minute) // virtual
+		time.Sleep(fitz.DefaultQueueWaitJoinMax) // virtual
 		wantSuspended(t, c.Queue(), id, "go")
 	})
 }

@@ -10,9 +10,15 @@ use crate::values::hex;
 
 pub async fn step(message: &QueueMessage, call: &Call) -> Outcome {
     let mut ran = false;
+    let delay = call.ms("delay_ms")?;
     let run = || {
         ran = true;
-        std::future::ready(call.text("fail").map_or(call.bytes("bytes"), |text| Err(Failure::Native(text))))
+        async move {
+            if let Some(delay) = delay {
+                call.driver.time.clock.sleep(delay).await;
+            }
+            call.text("fail").map_or(call.bytes("bytes"), |text| Err(Failure::Native(text)))
+        }
     };
     match message.step(call.word("name"), run).await {
         Err(Failure::Native(_)) => Ok(json!({ "ran": ran, "failed": true })),

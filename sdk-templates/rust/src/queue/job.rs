@@ -16,6 +16,7 @@ use super::interruptions::Interruptions;
 use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use super::outcomes::{Answer, Outcome};
 use super::reporter::Failed;
+use super::step_call::warn_of_overdue_step;
 use super::step_history::StepHistory;
 use super::suspension::WaitState;
 use super::watchdog::Stall;
@@ -27,7 +28,7 @@ use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::core::engine::Engine;
 use crate::core::spans::{OTHER_ERROR, error_type};
-use crate::generated::defaults::{QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, RENEW_FRACTION};
+use crate::generated::defaults::{QUEUE_FAILURE_JOIN_MAX, QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, RENEW_FRACTION};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::QueueProgressRequest;
@@ -171,6 +172,10 @@ impl Job {
             () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
             handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled),
         };
+        if handled.is_some() && !self.reservation.waits.steps.is_empty() {
+            let succeeded = matches!(handled, Some(Ok(Ok(()))));
+            Box::pin(self.finish_steps(succeeded)).instrument(traced.span.clone()).await;
+        }
         if self.reservation.waits.state() == WaitState::Suspended {
             self.engine().end_span(&traced, None);
             return;
@@ -213,6 +218,23 @@ impl Job {
             }
             (None, Some(failed)) => self.fail(&failed, Verdict::retry, Stage::Settled),
             (None, None) => self.interrupt(LOST),
+        }
+    }
+
+    /// Lets the steps that run in other tasks finish if the job is about to be redelivered, which would repeat them
+    ///
+    async fn finish_steps(&self, succeeded: bool) {
+        if succeeded && self.interruptions.fixed_by().is_none() {
+            return;
+        }
+        let finished = self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, self.reservation.waits.steps.close());
+        let overdue = tokio::select! {
+            biased;
+            () = self.cancelled() => false,
+            finished = finished => finished.is_none(),
+        };
+        if overdue {
+            warn_of_overdue_step(self, "queue_failure_join_max");
         }
     }
 

@@ -2,10 +2,10 @@
 //! `receive` it does nothing.
 
 use super::job::Job;
-use super::message::{Holder, QueueMessage, Reservation};
+use super::message::{Holder, QueueMessage, Reservation, already_settled};
 use super::send::resending;
 use crate::base::error::{Error, failure};
-use crate::base::logging::{Kind, STEP_AFTER_FAILURE, STEP_REPEATED};
+use crate::base::logging::{Kind, STEP_AFTER_FAILURE, STEP_OVERDUE, STEP_REPEATED};
 use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest};
@@ -31,9 +31,11 @@ impl<'a> StepCall<'a> {
         Self { name, holder: &message.holder }
     }
 
-    /// Fails if another step was interrupted.
+    /// Fails if another step was interrupted, or the handler has failed.
     pub fn admit(&self) -> Result<(), Error> {
-        self.holder.job().map_or(Ok(()), |job| job.interruptions.admit(self.name))
+        let Some(job) = self.holder.job() else { return Ok(()) };
+        job.interruptions.admit(self.name)?;
+        if job.reservation.waits.steps.is_closed() { Err(already_settled()) } else { Ok(()) }
     }
 
     /// Fails if another step was interrupted or the delivery has an outcome, and warns of a name that was used before.
@@ -103,6 +105,11 @@ impl<'a> StepCall<'a> {
             job.history.returned(self.name);
         }
     }
+}
+
+/// Warns that a step has outlasted the limit of this name.
+pub(super) fn warn_of_overdue_step(job: &Job, limit: &str) {
+    warn(job, STEP_OVERDUE, &format!("a step has outlasted {limit}"));
 }
 
 fn warn(job: &Job, kind: Kind, problem: &str) {

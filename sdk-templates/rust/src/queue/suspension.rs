@@ -7,19 +7,17 @@ use super::message::{Holder, QueueMessage, Verdict};
 use super::running_steps::RunningSteps;
 use super::send::resending;
 use super::stale::StaleMessages;
-use super::step_call::StepCall;
+use super::step_call::{StepCall, warn_of_overdue_step};
 use super::steps::check_name;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
 use crate::core::method::{checked, whole_millis};
 use crate::core::options::check_range;
 use crate::generated::bounds::QUEUE_RETRY_DELAY_MS_MAX;
+use crate::generated::defaults::QUEUE_WAIT_JOIN_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
 use crate::generated::queue::{QueueAwaitState, QueueAwaitStepReply, QueueAwaitStepRequest};
-
-/// How long a wait lets concurrent steps run. A step that is no longer polled would otherwise hold it forever.
-const STEP_JOIN_MAX: Duration = Duration::from_secs(300);
 
 /// What a delivery's waits have done to it. Only an idle one may be completed, because the broker accepts a completion
 /// with a stale token, which would skip the rest of the flow.
@@ -107,7 +105,8 @@ impl QueueMessage {
     /// Until then the job is suspended, without using a slot or an attempt. The handler's future is dropped, and the
     /// handler later runs again from the top, so put its effects in [steps](Self::step). A job waits for one step at a
     /// time: concurrent waits run in order, and `select!` cannot wait for any of several. Concurrent steps finish
-    /// first, for at most 5 minutes. Use `try_join!`, because after `join!` the suspension hides their errors.
+    /// first, for at most an hour (`queue_wait_join_max`). Use `try_join!`, because after `join!` the suspension hides
+    /// their errors.
     ///
     /// # Errors
     ///
@@ -162,10 +161,10 @@ impl QueueMessage {
         request: QueueAwaitStepRequest,
     ) -> Result<Option<QueueAwaitStepReply>, Error> {
         let held = self.holder.reservation();
-        tokio::select! {
-            biased;
-            () = held.waits.steps.join() => {}
-            () = held.session.engine.clock().sleep(STEP_JOIN_MAX) => {}
+        // A step that is no longer polled would hold the wait back forever.
+        let joined = held.session.engine.clock().at_most(QUEUE_WAIT_JOIN_MAX, held.waits.steps.join()).await;
+        if let (None, Some(job)) = (joined, self.holder.job()) {
+            warn_of_overdue_step(job, "queue_wait_join_max");
         }
         let _alone = held.waits.one_at_a_time.lock().await;
         if held.waits.state() == WaitState::Suspended {

@@ -1,6 +1,6 @@
-// The checkpoints and waits of one delivery (Q-150 to Q-152, Q-155). The broker holds their state.
+// The checkpoints and waits of one delivery (Q-150 to Q-152, Q-155, Q-157). The broker holds their state.
 
-import { Deferred, nextTurn, orAbort } from '../base/clock.js';
+import { atMost, Deferred, nextTurn, orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, invalid, isTransient, named } from '../base/failures.js';
 import { quote } from '../base/logging.js';
@@ -11,6 +11,7 @@ import type { CallOptions } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { exchangeKeyed, exchangeUntil } from '../durable/resend.js';
 import { queueResultBytesMax } from '../gen/bounds.js';
+import { queueFailureJoinMaxMs, queueWaitJoinMaxMs } from '../gen/defaults.js';
 import {
   QueueAwaitState,
   type QueueAwaitStepReply,
@@ -26,9 +27,6 @@ import { decodeQueueStepJob, type QueueStepJob } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
 import type { Handling, QueueMessage } from './message.js';
 import { StepHistory } from './step_history.js';
-
-/** How long a failed handler's steps may still run. The handler may have failed because one of them hangs. */
-const failureJoinMs = 30_000;
 
 /** The work of a checkpoint. A string is stored as UTF-8, and no value as no bytes. */
 export type StepFunction = () => PromiseLike<Uint8Array | string | void> | Uint8Array | string | void;
@@ -58,6 +56,7 @@ export class Flow {
   readonly #history: StepHistory | undefined; // only in a handler
   readonly #steps: Set<Promise<void>> = new Set(); // the ends of the calls of `step` in flight
   readonly #started: Set<Promise<void>> = new Set(); // those whose function was called
+  readonly #failure: Deferred<void> = new Deferred(); // resolves when `#failed` is set
   #latest: Promise<unknown> = Promise.resolve(); // of the AWAITs, which are sent one at a time; it never rejects
   #suspension: unknown;
   #failed = false; // the handler has thrown
@@ -107,11 +106,19 @@ export class Flow {
   /** Lets the running steps of a failed handler finish, so that its retry does not repeat them. No other begins. */
   async finishSteps(): Promise<void> {
     this.#failed = true;
+    this.#failure.resolve();
     if (this.#started.size === 0) return;
-    const overdue = new Deferred<void>();
-    const stop = this.#engine.clock.setTimer(failureJoinMs, () => overdue.resolve());
-    await Promise.race([Promise.all(this.#started), overdue.promise]);
-    stop();
+    const cancellation = this.#handling?.cancellation;
+    try {
+      await atMost(this.#engine.clock, queueFailureJoinMaxMs, Promise.all(this.#started), cancellation);
+    } catch {
+      return; // the handler was cancelled
+    }
+    if (this.#started.size > 0) this.#warnOfOverdueStep('queue_failure_join_max');
+  }
+
+  #warnOfOverdueStep(limit: string): void {
+    this.#handling?.warn('fitz.queue.step_overdue', () => `a step has outlasted ${limit}`);
   }
 
   /** Returns a step's stored value, after running its function if there was none. */
@@ -202,7 +209,7 @@ export class Flow {
     const { route, delivery } = this.#message;
     const make = () => ({ timeout: timeout(), ...this.#keyOf(name), token: delivery.token });
     const request = checked('queue.await_step', route, make);
-    const waiting = orAbort(this.#joinSteps(), signal).then(() => {
+    const waiting = orAbort(this.#joinSteps(signal), signal).then(() => {
       const answered = this.#latest.then(() => this.#await(request, signal));
       this.#latest = answered.catch(() => {});
       return answered;
@@ -218,12 +225,16 @@ export class Flow {
    * Lets concurrent steps finish, because the signal may depend on them, and the next delivery would repeat them. If
    * the wait may be a part of a step's function, those that are already running are not joined.
    */
-  async #joinSteps(): Promise<void> {
+  async #joinSteps(signal: AbortSignal | undefined): Promise<void> {
     const started = new Set(isOutsideScope(this) ? [] : this.#started);
     const others = () => [...this.#steps].filter((step) => !started.has(step));
     await undefined; // the later arguments of a Promise.all begin
-    while (others().length > 0) {
-      await Promise.all(others());
+    const { clock } = this.#engine;
+    const until = clock.now() + queueWaitJoinMaxMs;
+    while (others().length > 0 && !this.#failed) {
+      const leftMs = until - clock.now();
+      if (leftMs <= 0) return this.#warnOfOverdueStep('queue_wait_join_max');
+      await atMost(clock, leftMs, Promise.race([Promise.all(others()), this.#failure.promise]), signal);
       await new Promise<void>(nextTurn); // a step's error reaches the handler, before a suspension can hide it
     }
   }

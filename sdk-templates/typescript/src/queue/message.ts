@@ -457,8 +457,9 @@ export class QueueMessage {
    * Until then the job is suspended, which is the delivery's outcome and uses no attempt. The call rejects with
    * `job.suspended`, which a handler should let pass. Its signal aborts, and it later runs again from the top.
    *
-   * Calls of `step` in the same `Promise.all` finish first. Concurrent waits run one after another, so they cannot be
-   * raced. A handler that aborts a wait in flight fails its attempt: use `timeoutMs`.
+   * Calls of `step` in the same `Promise.all` finish first, for at most an hour (queue_wait_join_max). Concurrent
+   * waits run one after another, so they cannot be raced. A handler that aborts a wait in flight fails its attempt: use
+   * `timeoutMs`.
    */
   wait(name: string, options: WaitOptions = {}): Promise<Uint8Array | undefined> {
     checkOptions(options, ['timeoutMs', 'signal'], this.#session.engine);

@@ -18,6 +18,7 @@ const texts = {
   'fitz.queue.step_repeated': 'step name is used twice; the second use returns the first result',
   'fitz.queue.step_after_failure':
     'step begins after another failed; a retry runs the failed step again, so return its failure as a value',
+  'fitz.queue.step_overdue': 'step still runs, but its job no longer waits for it; it may run again',
   'fitz.outbox.resent': 'outbox resends messages that may already be stored',
   'fitz.outbox.abandoned': 'outbox abandoned messages',
 } as const;

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x1e9f2fa095ab2185;
+    public const ulong SpecFingerprint = 0x07ca8978eb9570a1;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -76,6 +76,8 @@ internal static class Defaults
     public static readonly TimeSpan QueueLogInterval = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan QueueFetchPause = TimeSpan.FromMilliseconds(5000); // T-46
     public static readonly TimeSpan QueueStepPause = TimeSpan.FromMilliseconds(5000);
+    public static readonly TimeSpan QueueWaitJoinMax = TimeSpan.FromMilliseconds(3600000);
+    public static readonly TimeSpan QueueFailureJoinMax = TimeSpan.FromMilliseconds(30000);
     public const int QueueUndecodableAttempts = 24;
     public static readonly TimeSpan QueueKeyedResend = TimeSpan.FromMilliseconds(10000);
     public static readonly TimeSpan ResultKeep = TimeSpan.FromMilliseconds(86400000);

@@ -106,6 +106,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 message = reservation.ToMessage(this);
             }
             await consumer.Handler(message, _working.Token);
+            if (Rejection is not null) await FinishStepsAsync();
             if (_working.IsCancellationRequested && !consumer.Options.CompleteOnReturn)
             {
                 finish = Unconfirmed;
@@ -114,6 +115,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         }
         catch (Exception error)
         {
+            await FinishStepsAsync();
             thrown = error;
             failure = TimeoutOr(error);
             string reason = ReasonOf(error);
@@ -133,6 +135,11 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             consumer.Finished(this);
         });
     }
+
+    /// <summary>Lets running steps finish before the job is redelivered, which would repeat them .</summary>
+    private Task FinishStepsAsync() => reservation.HasStepCalls
+        ? Engine.Loop.CallAsync(() => reservation.StepCalls.FinishStepsAsync(this))
+        : Task.CompletedTask;
 
     /// <summary>Returns the timeout or stall that fails the attempt, if any, and else the handler's error.</summary>
     private Exception? TimeoutOr(Exception? error) =>

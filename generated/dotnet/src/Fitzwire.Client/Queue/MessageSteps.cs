@@ -100,7 +100,8 @@ public partial class QueueMessage
     /// A suspension is the delivery's outcome. It cancels the handler's token and throws
     /// <see cref="OperationCanceledException"/>, or after a receive <see cref="JobSuspendedException"/>. A job waits
     /// for one step at a time: concurrent waits run in order, and <c>Task.WhenAny</c> cannot wait for any of several.
-    /// Steps that were begun before it finish first. If one fails, the wait throws its error.
+    /// Steps that were begun before it finish first, for at most an hour (<c>queue_wait_join_max</c>). If one fails,
+    /// the wait throws its error.
     /// </remarks>
     /// <param name="name">The step's name.</param>
     /// <param name="timeout">

@@ -47,7 +47,12 @@ internal sealed class Reservation(
 
     /// <summary>Its steps and waits in flight. It is made on first use.</summary>
     public StepCalls StepCalls =>
-        _stepCalls ?? Interlocked.CompareExchange(ref _stepCalls, new(Session.Engine.Loop), null) ?? _stepCalls;
+        _stepCalls
+        ?? Interlocked.CompareExchange(ref _stepCalls, new(Session.Engine.Loop, Session.Engine.Clock), null)
+        ?? _stepCalls;
+
+    /// <summary>Whether a step or a wait has been called.</summary>
+    public bool HasStepCalls => _stepCalls is not null;
 
     /// <summary>
     /// Whether a wait may be suspending the job. No other outcome is sent meanwhile, because the broker accepts a

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x1E9F2FA095AB2185
+SPEC_FINGERPRINT: Final = 0x07CA8978EB9570A1
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -67,6 +67,8 @@ QUEUE_STUCK_LOG_INTERVAL: Final = 60.0  # Q-32
 QUEUE_LOG_INTERVAL: Final = 10.0  # Q-39
 QUEUE_FETCH_PAUSE: Final = 5.0  # T-46
 QUEUE_STEP_PAUSE: Final = 5.0  # Q-155
+QUEUE_WAIT_JOIN_MAX: Final = 3600.0  # Q-157
+QUEUE_FAILURE_JOIN_MAX: Final = 30.0  # Q-157
 QUEUE_UNDECODABLE_ATTEMPTS: Final = 24  # Q-90
 QUEUE_KEYED_RESEND: Final = 10.0  # Q-30
 RESULT_KEEP: Final = 86400.0

@@ -180,6 +180,7 @@ EventName: TypeAlias = Literal[
     "fitz.queue.consumer_failed",
     "fitz.queue.step_repeated",
     "fitz.queue.step_after_failure",
+    "fitz.queue.step_overdue",
     "fitz.outbox.resent",
     "fitz.outbox.abandoned",
     "fitz.unknown_option",

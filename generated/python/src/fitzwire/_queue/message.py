@@ -443,8 +443,9 @@ class QueueMessage:
         and later runs again from the top. For a message from `receive`, the call raises `fitzwire.JobSuspended`.
 
         The timeout counts from the first wait for this step, is rounded up to milliseconds, and is at most a year.
-        Concurrent calls of `step` finish first. Concurrent waits run one after another, so they cannot be raced.
-        A handler that cancels a wait in flight, as `asyncio.wait_for` does, fails its attempt: use the timeout.
+        Concurrent calls of `step` finish first, for at most an hour (queue_wait_join_max). Concurrent waits run one
+        after another, so they cannot be raced. A handler that cancels a wait in flight, as `asyncio.wait_for` does,
+        fails its attempt: use the timeout.
         """
         flow = flow_of(self)
         return await flow.cancelling(flow.wait(name, timeout))

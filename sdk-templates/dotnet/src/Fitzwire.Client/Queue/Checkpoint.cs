@@ -81,6 +81,7 @@ internal sealed class Checkpoint(Reservation held, Job? job, string name)
             QueueStepsReply reply = await RequestAsync(
                 Operations.QueueSteps, () => Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken));
             if (HasOutcome) throw Reservation.Stale(); // a concurrent wait has suspended the job
+            held.StepCalls.CheckOpen();
             return reply.Steps switch
             {
                 [{ Value: { } value }] => value,

@@ -77,6 +77,12 @@ internal sealed class StepHistory(Job job, Reporter reporter)
         if (!job.Working.IsCancellationRequested) _failed.Add(name);
     }
 
+    /// <summary>Warns that a step has outlasted the limit of this name.</summary>
+    public void Outlasted(string limit) => Warn(
+        FitzTelemetry.QueueStepOverdueEvent,
+        $"a step has outlasted {limit}",
+        "step still runs, but its job no longer waits for it; it may run again");
+
     private void Warn(string kind, string problem, string text) => reporter.AddOnce(
         new(kind, job.Reservation.Route, Error: Failures.Invalid($"job {job.Reservation.Id}: {problem}")), text);
 }

@@ -44,13 +44,14 @@ internal sealed class StepWait(Reservation held, Job? job, string name)
         calls.BeginWait();
         try
         {
-            await calls.JoinStepsAsync(cancellationToken);
+            await calls.JoinStepsAsync(job, cancellationToken);
             Task earlier = calls.LastWait;
             calls.LastWait = ended.Task;
             await earlier;
             if (held.IsSuspended) return null;
             job?.Steps.Admit(name); // an earlier wait may have been interrupted
             if (HasOutcome) throw Reservation.Stale();
+            calls.CheckOpen();
             cancellationToken.ThrowIfCancellationRequested();
             return await SendAsync(request, cancellationToken);
         }

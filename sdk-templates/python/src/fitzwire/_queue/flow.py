@@ -1,4 +1,4 @@
-"""The checkpoints and waits of one delivery (Q-150 to Q-152). The broker holds their state."""
+"""The checkpoints and waits of one delivery (Q-150 to Q-152, Q-157). The broker holds their state."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .._core.window import Data, bytes_of
 from .._durable.sending import SESSION_LOST, exchange_keyed
 from .._gen import queue as wire
 from .._gen.bounds import QUEUE_RETRY_DELAY_MS_MAX
-from .._gen.defaults import RETRY_BACKOFF
+from .._gen.defaults import QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX, RETRY_BACKOFF
 from .._gen.session import Capability
 from .stale import StaleMessages
 from .step_history import StepHistory
@@ -37,9 +37,6 @@ INSIDE_STEP: Final = ContextVar("fitzwire.inside_step", default=False)
 
 UNWIND: Final = 0.05
 """For how long, in seconds, a wait lets a concurrent step's error reach the handler. A suspension would hide it."""
-
-FAILURE_JOIN: Final = 30
-"""For how long, in seconds, a failed handler's steps may still run. It may have failed because one of them hangs."""
 
 STORING: Final = set[asyncio.Task[bytes]]()
 """The checkpoints in flight. The event loop holds tasks only weakly."""
@@ -103,8 +100,8 @@ class Flow:
 
     async def step(self, name: str, fn: StepFunction) -> bytes:
         """Returns a step's stored value, after running its function if there was none."""
-        self._running_steps += 1
-        inside = INSIDE_STEP.set(True)
+        self.begin_step()
+        inside, failed = INSIDE_STEP.set(True), False
         try:
             if (stored := await self.read(name, fn)) is not None:
                 return stored
@@ -116,12 +113,20 @@ class Flow:
                 raise
             return await self.store(name, value)
         except Exception:
-            self._step_failed = True
+            failed = True
             raise
         finally:
-            self._running_steps -= 1
-            self._step_ended.ring()
+            self.end_step(failed)
             INSIDE_STEP.reset(inside)
+
+    def begin_step(self) -> None:
+        """Counts a step as running until `end_step`."""
+        self._running_steps += 1
+
+    def end_step(self, failed: bool) -> None:
+        self._step_failed |= failed
+        self._running_steps -= 1
+        self._step_ended.ring()
 
     async def read(self, name: str, fn: object) -> bytes | None:
         """Returns a step's value, or None if its function is to run."""
@@ -192,9 +197,16 @@ class Flow:
     async def finish_steps(self) -> None:
         """Lets a failed handler's running steps finish, so that its retry does not repeat them. No other begins."""
         self._handler_failed = True
+        self._step_ended.ring()  # ends the waits that hold back
+        await self._await_steps(QUEUE_FAILURE_JOIN_MAX, "queue_failure_join_max", lambda: False)
+
+    async def _await_steps(self, limit: Seconds, limit_name: str, abandoned: Callable[[], bool]) -> None:
+        """Waits until no step runs, and warns if the limit comes first."""
         clock = self._engine.clock
-        until = clock.now() + FAILURE_JOIN
-        while self._running_steps and not clock.reached(until):
+        until = clock.now() + limit
+        while self._running_steps and not abandoned():
+            if clock.reached(until):
+                return self.history.outlasted(limit_name)
             await first(clock, until - clock.now(), self._step_ended.next)
 
     # Waits.
@@ -230,8 +242,7 @@ class Flow:
         """Lets concurrent steps finish. A suspension would cancel them halfway, and the signal may depend on them."""
         self._step_failed = False
         await asyncio.sleep(0)  # the later arguments of a `gather` start
-        while self._running_steps:
-            await self._step_ended.wait()
+        await self._await_steps(QUEUE_WAIT_JOIN_MAX, "queue_wait_join_max", lambda: self._handler_failed)
         if self._step_failed:
             await self._engine.pause(UNWIND)
 

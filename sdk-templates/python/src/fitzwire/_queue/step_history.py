@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class StepHistory:
-    """Keeps a handler from acting on a step that has not failed, and warns of two errors in its code.
+    """Keeps a handler from acting on a step that has not failed, and warns of errors in its code.
 
     Outside a handler there is no job, and it has no effect.
     """
@@ -71,6 +71,11 @@ class StepHistory:
         if self._job is not None and failed is not None:
             text = f"job {self._message.delivery.message_id} begins step {name!r} after step {failed!r} has failed"
             self._job.warn_once("fitz.queue.step_after_failure", invalid(text))
+
+    def outlasted(self, limit: str) -> None:
+        if self._job is not None:
+            text = f"a step of job {self._message.delivery.message_id} has outlasted {limit}"
+            self._job.warn_once("fitz.queue.step_overdue", invalid(text))
 
     def function_returned(self, name: str) -> None:
         self._failed.pop(name, None)

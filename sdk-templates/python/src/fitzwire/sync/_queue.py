@@ -17,7 +17,7 @@ from .._durable.levels import Level
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
 from .._gen.queue_methods import QueueParent, QueueStepJob
-from .._queue.flow import Flow
+from .._queue.flow import INSIDE_STEP, Flow
 from .._queue.message import flow_of, reservations, trust_return
 from .._queue.outbox import OutboxFull, OutboxInDoubt, outbox_terms
 from .._queue.receive import release
@@ -115,6 +115,19 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
 
     def step(self, name: str, fn: StepFunction) -> bytes:
         """Returns a checkpoint's value, calling fn in this thread if it has none: see `fitzwire.QueueMessage.step`."""
+        self._loop.get(lambda: flow_of(self._inner).begin_step())
+        inside, failed = INSIDE_STEP.set(True), False
+        try:
+            return self._run_step(name, fn)
+        except Exception:
+            failed = True
+            raise
+        finally:
+            INSIDE_STEP.reset(inside)
+            if self._loop.alive:  # fn may have forked
+                self._loop.get(lambda: flow_of(self._inner).end_step(failed))
+
+    def _run_step(self, name: str, fn: StepFunction) -> bytes:
         if (stored := self._loop.run(lambda: flow_of(self._inner).read(name, fn))) is not None:
             return stored
         try:

@@ -12,10 +12,23 @@ import (
 
 var errStepFailed = errors.New("the step's function failed")
 
-func runStep(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
+func stepCommand(ctx context.Context, c *call) (result, error) {
+	return askMessage(c.runStep)(ctx, c)
+}
+
+func (c *call) runStep(ctx context.Context, m *fitz.QueueMessage, a *args) (result, error) {
 	ran := false
-	value, err := m.Step(ctx, a.Name, func(context.Context) ([]byte, error) {
+	value, err := m.Step(ctx, a.Name, func(ctx context.Context) ([]byte, error) {
 		ran = true
+		if delay := a.DelayMs.duration(); delay > 0 {
+			passed := make(chan struct{})
+			defer c.time.clock().AfterFunc(delay, func() { close(passed) }).Stop()
+			select {
+			case <-passed:
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
+		}
 		if a.Fail != "" {
 			return nil, errStepFailed
 		}
