@@ -11,7 +11,11 @@ import { Calls } from './calls.js';
 import { Leases, record, type Session } from './leases.js';
 import { Notices } from './notices.js';
 
-/** How a TestBroker is made. */
+/**
+ * How a TestBroker is made.
+ *
+ * @deprecated Use `BrokerProcess`, which runs the real broker.
+ */
 export interface TestBrokerOptions {
   /** Clock of leases and messages: that of the clients. */
   readonly clock?: Clock;
@@ -55,6 +59,8 @@ const capabilities =
  *     broker.blackHole(true);
  *     await clock.pass(10_000);
  *     lease.state; // lost
+ *
+ * @deprecated Use `BrokerProcess`, which runs the real broker.
  */
 export class TestBroker {
   /** What `connect` is given. */

@@ -2,6 +2,7 @@
 //! `cargo bench --manifest-path driver/Cargo.toml --bench sdk`
 
 #![allow(clippy::cast_possible_truncation, reason = "small numbers")]
+#![allow(deprecated, reason = "`TestBroker` feeds a client without a socket")]
 
 #[path = "../../tests/sdk/support/fitzd.rs"]
 mod fitzd;

@@ -25,6 +25,7 @@ use crate::generated::session::{
 /// need a [`BrokerProcess`](super::BrokerProcess): here their operations, and any added later, fail with an error that
 /// says so. A clone is the same broker.
 #[derive(Clone)]
+#[deprecated(since = "0.5.0", note = "use `BrokerProcess`, which runs the real broker")]
 pub struct TestBroker(Arc<Broker>);
 
 struct Broker {

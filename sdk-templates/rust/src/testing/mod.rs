@@ -1,5 +1,6 @@
-//! What tests of programs use: a clock that moves by hand, a broker in memory, and the records of the protocol.
+//! What tests of programs use: a broker process, a clock that moves by hand, and the records of the protocol.
 
+#[allow(deprecated, reason = "it implements `TestBroker`")]
 mod broker;
 mod calls;
 mod leases;
@@ -7,6 +8,7 @@ mod named;
 mod notices;
 mod process;
 
+#[allow(deprecated, reason = "programs of earlier releases use `TestBroker`")]
 pub use self::broker::{Garble, TestBroker};
 pub use self::named::{NamedEvent, NamedSubscription, NamedValue, call_method, with_named_options};
 pub use self::process::BrokerProcess;

@@ -1,6 +1,8 @@
 //! The SDK's tests, which need `--all-features`. They are one program, because every file directly in `tests/` would be
 //! compiled and linked separately. A test that depends on the state of the whole process uses `support::child`.
 
+#![allow(deprecated, reason = "`TestBroker` injects faults in virtual time, and must keep working")]
+
 mod calls;
 mod client;
 mod closing;

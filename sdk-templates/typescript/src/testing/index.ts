@@ -1,6 +1,6 @@
 /**
- * What tests of programs and the conformance driver use: a clock that moves by hand, a broker in memory, and the records of
- * the protocol.
+ * What tests of programs and the conformance driver use: a broker process, a clock that moves by hand, and the records
+ * of the protocol.
  *
  * @module
  */

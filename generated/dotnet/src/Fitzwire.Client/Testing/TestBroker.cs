@@ -23,6 +23,7 @@ namespace Fitzwire.Testing;
 /// Assert.Equal(LeaseState.Lost, lease.State);
 /// </code>
 /// </example>
+[Obsolete("Use BrokerProcess, which runs the real broker.", DiagnosticId = "FITZ0001")]
 public sealed class TestBroker
 {
     /// <summary>Frozen: an SDK must never need a later capability to connect, or for an ordinary call.</summary>

@@ -1,4 +1,4 @@
-"""What tests use: a clock that moves by hand, a broker in memory, and the records of the protocol."""
+"""What tests use: a broker process, a clock that moves by hand, and the records of the protocol."""
 
 from .._base.codec import Codec, CodecError, Record, Refusal, encode_record, split_records
 from .._base.operation import RecordCodec
@@ -6,7 +6,7 @@ from .._gen.calls import SUBSCRIPTIONS, call_named, parse_queue_entry
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
-from ._broker import TestBroker
+from ._broker import TestBroker  # pyright: ignore[reportDeprecated]
 from ._clock import ManualClock, settle
 from ._positional import call_method
 from ._process import BrokerProcess

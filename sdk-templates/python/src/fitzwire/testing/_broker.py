@@ -1,9 +1,11 @@
+# pyright: reportDeprecated=false
 from __future__ import annotations
 
 import asyncio
 import os
 from collections import deque
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from .._base.clock import Clock, Seconds
 from .._base.codec import encode_record, split_records
@@ -28,6 +30,15 @@ from ._calls import Calls
 from ._leases import Leases, record
 from ._notices import Notices
 
+if TYPE_CHECKING:
+    from typing_extensions import deprecated
+else:
+
+    def deprecated(message):
+        """Leaves the mark to type checkers. A DeprecationWarning would fail the tests that run with `-W error`."""
+        return lambda marked: marked
+
+
 # Frozen: an SDK must never need a later capability to connect, or for an ordinary call.
 CAPABILITIES = (
     Capability.CORRELATION
@@ -38,8 +49,9 @@ CAPABILITIES = (
 )
 
 
+@deprecated("Use BrokerProcess, which runs the real broker.")
 class TestBroker:
-    """A broker in memory for tests of programs.
+    """A broker in memory for tests of programs. Deprecated: use `BrokerProcess`, which runs the real broker.
 
     It serves leases, notices and calls as the real one does, but knows no tokens, no bounds and no deadlines of calls,
     and has the faults of a network at call. It does not serve KV, queues, streams and schedules: their operations,
