@@ -261,6 +261,7 @@ clauses:
   Q-154: {proof: [{test: sdk-templates/go/package/tests TestTypedFlowDecodesStepsSignalsAndResults}, {test: sdk-templates/go/adapters/fitzotel TestOneTraceRunsThroughAFlow}]}
   Q-155: {proof: [{scenario: queue/FLOW-SDK-OUTAGE}, {scenario: queue/FLOW-SDK-INTERRUPTED}, {test: sdk-templates/go/package/tests TestInterruptedStepBlocksTheOthersAndSnoozesTheJob}]}
   Q-156: {proof: [{scenario: queue/FLOW-SDK-WARNINGS}]}
+  Q-157: {proof: [{scenario: queue/FLOW-SDK-CONCURRENT}, {scenario: queue/FLOW-SDK-CONCURRENT-LIMIT}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
   K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
