@@ -130,6 +130,7 @@ func compareVersions(old, cur *version) []Finding {
 	c.reasons()
 	c.stored()
 	c.storedFields()
+	c.formats()
 	return c.sorted()
 }
 

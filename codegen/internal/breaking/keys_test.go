@@ -53,6 +53,8 @@ var harmless = map[string][]string{
 	"the release's value decides how other keys are compared":  {"bounds.bounds.chosen_by", "domain.enums.closed"},
 	"only users' domains have it, and TestStoredStructGainsOnlyTrailingOptionalFields compares it": {
 		"domain.stored"},
+	"it may have no field yet, and TestStoredFieldsOfARowOnlyGrow compares it": {
+		"domain.stored_fields"},
 	"fitzgen rejects any other value": {
 		"wire.framing.byte_order", "wire.framing.record.type.narrow", "wire.framing.record.type.wide",
 		"wire.framing.record.length.type", "routes.grammar.forbidden"},

@@ -49,6 +49,18 @@ func (c *comparison) storedFields() {
 	}
 }
 
+// formats compares the data formats of capabilities, which decide what a cluster with an older node stores.
+func (c *comparison) formats() {
+	id := func(k *model.Capability) (string, int) { return k.Name, k.Bit }
+	for _, old := range c.old.Wire.Capabilities {
+		cur := successor(old, c.old.Wire.Capabilities, c.cur.Wire.Capabilities, id)
+		if cur != nil && old.Format > 0 && cur.Format != old.Format {
+			w := Witness{What: "the data format of " + old.Name, Released: fmt.Sprint(old.Format), Current: fmt.Sprint(cur.Format)}
+			c.report(cur.Pos, Stored, OldData, w, "the capability %s needs another data format", cur.Name)
+		}
+	}
+}
+
 func storedStruct(d *model.Domain) *model.Struct {
 	if d == nil || d.Stored == nil {
 		return nil
