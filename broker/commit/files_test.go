@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store/storetest"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -89,8 +90,6 @@ func routeOf(g *pattern.Grammar, text string) pattern.Route {
 	return r
 }
 
-func everyID(uint64) bool { return true }
-
 // T-22
 func TestAFileLastsAsLongAsItsOwner(t *testing.T) {
 	a, queue := []byte("a"), routeOf(&route.Queue, jobs)
@@ -107,17 +106,23 @@ func TestAFileLastsAsLongAsItsOwner(t *testing.T) {
 			c.must(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobs, MessageID: id}, nil)
 		}},
 		"cancel": {message, func(w *storetest.World, _ client, _ uint64) {
-			_, _ = storetest.Queue(w).CancelWaiting(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).Admin().QueueCancel(t.Context(), &admindispatch.QueueCancel{
+				Family: 1, Route: queue, Ids: admindispatch.IDs{All: true},
+			})
 		}},
 		"purge": {message, func(w *storetest.World, _ client, _ uint64) {
-			_, _ = storetest.Queue(w).PurgeAll(t.Context(), 1, queue)
+			_, _ = storetest.Queue(w).Admin().QueuePurge(t.Context(), &admindispatch.QueuePurge{Family: 1, Route: queue})
 		}},
 		"dead letter, requeued and dropped": {message, func(w *storetest.World, c client, _ uint64) {
 			c.settle(c.takeAttached(), wire.QueueOutcomeReject)
-			_, _ = storetest.Queue(w).Retry(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).Admin().DeadRetry(t.Context(), &admindispatch.DeadRetry{
+				Family: 1, Route: queue, Ids: admindispatch.IDs{All: true},
+			})
 			w.Check()
 			c.settle(c.takeAttached(), wire.QueueOutcomeReject)
-			_, _ = storetest.Queue(w).DropDead(t.Context(), 1, queue, everyID)
+			_, _ = storetest.Queue(w).Admin().DeadDrop(t.Context(), &admindispatch.DeadDrop{
+				Family: 1, Route: queue, Ids: admindispatch.IDs{All: true},
+			})
 		}},
 		"overwrite": {key, func(_ *storetest.World, c client, _ uint64) { c.committed(c.start(key)) }},
 		"delete": {key, func(_ *storetest.World, c client, _ uint64) {
@@ -271,11 +276,12 @@ func TestOperatorsSeeSizes(t *testing.T) {
 	_ = storetest.Stream(w).Records(t.Context(), 1, routeOf(&route.Stream, log), 1, 9, func(x adminapi.StreamRecord) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
-	_ = storetest.Queue(w).Messages(t.Context(), 1, routeOf(&route.Queue, jobs), "", 0, 9, func(x adminapi.QueueMessage) bool {
+	messages := &admindispatch.QueueMessages{Family: 1, Route: routeOf(&route.Queue, jobs), MaxBytes: 9, HasMaxBytes: true}
+	_ = storetest.Queue(w).Admin().QueueMessages(t.Context(), messages, func(x adminapi.QueueMessage) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
-	none := func(uint64) bool { return false }
-	_ = storetest.Queue(w).DeadLettersWithBodies(t.Context(), 1, queues, none, func(x adminapi.DeadLetter, _ func(io.Writer) error) bool {
+	dead := &admindispatch.DeadLetters{Family: 1, Selector: queues}
+	_ = storetest.Queue(w).Admin().DeadLetters(t.Context(), dead, func(x adminapi.DeadLetter, _ func(io.Writer) error) bool {
 		return show(x.Size, x.LargeBody, x.HasAttachment, x.AttachmentSize)
 	})
 	if shown != strings.Repeat("4 true true 10\n", 4) || w.Metric("fitz_queue_ready_with_files") != 0 {

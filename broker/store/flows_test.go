@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -120,8 +121,9 @@ func (l *flowLoad) help(j storedJob) (resting bool) {
 	}
 	// An order may have stayed dead because its unique key was taken.
 	if dead && (j.name == flowOf(j.name) || !strings.HasPrefix(j.LastError, "step ")) {
-		chosen := func(id uint64) bool { return id == j.ID }
-		return must(storetest.Queue(l.world).Retry(l.Context(), 1, parseQueue(j.route), chosen)).Count == 0
+		chosen := admindispatch.IDs{Listed: map[uint64]bool{j.ID: true}}
+		retry := &admindispatch.DeadRetry{Family: 1, Route: parseQueue(j.route), Ids: chosen}
+		return must(storetest.Queue(l.world).Admin().DeadRetry(l.Context(), retry)).Count == 0
 	}
 	return dead
 }
@@ -187,7 +189,9 @@ func (l *flowLoad) drain() []storedJob {
 func (l *flowLoad) expectNoRowsWithoutDeadLetters() {
 	l.world.Check()
 	for _, route := range slices.Concat(flowQueues, []string{"queue://lost/and/found"}) {
-		must(storetest.Queue(l.world).DropDead(l.Context(), 1, parseQueue(route), func(uint64) bool { return true }))
+		must(storetest.Queue(l.world).Admin().DeadDrop(l.Context(), &admindispatch.DeadDrop{
+			Family: 1, Route: parseQueue(route), Ids: admindispatch.IDs{All: true},
+		}))
 	}
 	l.world.Advance(time.Minute)
 	l.world.Check()

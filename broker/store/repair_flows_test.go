@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -48,7 +49,9 @@ func TestJobThatLosesPartOfItsFlowIsADeadLetter(t *testing.T) {
 			if r := record(); r.State != wire.QueueJobStateDead || !strings.Contains(r.LastError, "lost in a salvage") {
 				t.Errorf("the job is %+v", r)
 			}
-			must(storetest.Queue(w).Retry(t.Context(), 1, parseQueue(parentQueue), func(uint64) bool { return true }))
+			must(storetest.Queue(w).Admin().DeadRetry(t.Context(), &admindispatch.DeadRetry{
+				Family: 1, Route: parseQueue(parentQueue), Ids: admindispatch.IDs{All: true},
+			}))
 			if r := record(); r.State != c.retried {
 				t.Errorf("after a retry the job is %+v, want %v", r, c.retried)
 			}
