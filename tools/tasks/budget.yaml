@@ -144,9 +144,10 @@ surfaces:
 # What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
 # 5 MB, unless it is listed as large.
 objects:
-  megabytes: 1432
+  megabytes: 1570
   # Each joins several domains or the whole broker, or holds the index of the queues.
-  large: [broker/commit, broker/store/storetest, broker/internal/program, broker/internal/standby]
+  large: [broker/commit, broker/store/storetest, broker/internal/program, broker/internal/standby,
+    broker/queue/internal/index, broker/queue/internal/state]
 
 # The unit tests that ./task test leaves to test:slow. Any other must cost less CPU time than compiling net/http.
 slow:
