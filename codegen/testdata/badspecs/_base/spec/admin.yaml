@@ -6,10 +6,10 @@ paths:
     open: true
     tenant: toy
     doc: Alive.
-    parameters: [{name: toy, type: string, required: true, or_body: false, example: a, doc: A toy.}]
+    parameters: [{name: toy, type: string, required: true, or_body: false, example: a, doc: A toy., values: [a, b]}, {include: sizes}]
     answers:
       - {status: 200, type: text, doc: Alive., example: "ok"}
-  reset: {path: /reset, guarded: true, changes: true, role: operator, scoped: true, audit: deletion, body: A toy., doc: Begin anew., answers: [{status: 200, type: binary, doc: What was there., example: old}]}
+  reset: {path: /reset, guarded: true, changes: true, role: operator, scoped: true, audit: deletion, body: A toy., large_items: false, doc: Begin anew., answers: [{status: 200, type: binary, doc: What was there., example: old}]}
 refusals:
   - {status: 403, token: true, type: refusal, doc: Refused., example: {text: nay}}
 types:
@@ -17,3 +17,4 @@ types:
     doc: A refusal.
     fields:
       - {name: text, type: string, optional: true, values: [nay, maybe], pattern: "^[a-z]+$", doc: Why.}
+      - {include: sizes}

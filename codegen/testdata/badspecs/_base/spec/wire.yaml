@@ -22,7 +22,7 @@ answer_forms:
   carried: {unlabelled: coded, labelled: coded, negotiated: coded, carried: true, doc: Inside of the answer.}
 capabilities:
   - {bit: 0, name: marks, announced: true, doc: Labels.}
-  - {bit: 1, name: more, announced: false, needs: marks, waits_for: more work, doc: More.}
+  - {bit: 1, name: more, announced: false, needs: marks, waits_for: more work, format: 2, doc: More.}
 close_text_max: close_max
 close_reasons:
   - {name: bad_record, text: bad record, websocket: 1002, clause: T-01, doc: A record is malformed.}

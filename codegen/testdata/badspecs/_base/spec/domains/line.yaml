@@ -48,3 +48,11 @@ messages:
     fields:
       - {name: code, type: u32, format: error_code, doc: Why.}
       - {name: hop, type: endpoint, max_bytes: name_max, doc: Where it was.}
+field_sets:
+  sizes:
+    doc: How large a toy is.
+    fields: [{name: width, type: u32, presence: flag, doc: How wide.}]
+stored_fields:
+  kept:
+    doc: What a row has from format 2 on.
+    fields: [{include: sizes, from_format: 2, presence: tail_flag}]
