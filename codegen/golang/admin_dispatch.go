@@ -49,6 +49,7 @@ type Rejection struct {
 	Err    error
 }
 
+// Error returns the message of the answer.
 func (r *Rejection) Error() string { return r.Err.Error() }
 `
 

@@ -22,8 +22,9 @@ func fieldSetFiles(p *descriptor.Protocol) ([]output.File, error) {
 			g.setCopies(set, r)
 		}
 	}
-	if entry, send := p.CommitSend(); entry != nil {
-		for _, r := range []*descriptor.Record{p.Operation("queue", "enqueue").Request, entry, send} {
+	entry, send := p.CommitSend()
+	if enqueue := p.Operation("queue", "enqueue"); entry != nil && enqueue != nil {
+		for _, r := range []*descriptor.Record{enqueue.Request, entry, send} {
 			g.entryOf(r, entry)
 		}
 	}

@@ -47,6 +47,7 @@ type Rejection struct {
 	Err    error
 }
 
+// Error returns the message of the answer.
 func (r *Rejection) Error() string { return r.Err.Error() }
 
 // QueueMessages are the parameters of /v1/queues/messages.
