@@ -21,6 +21,9 @@ func NewStandby(c *config.Config, options ...Option) *Standby {
 // closes the source.
 func (s *Standby) Load(from store.Source) { s.index.Load(from) }
 
+// Loading reports whether Load is still running, which a takeover would have to wait for.
+func (s *Standby) Loading() bool { return s.index.Loading() }
+
 // Apply takes the batches that were applied after the moment of Load, in order. It waits while
 // more than storage_pending_bytes_max are not in the index yet.
 func (s *Standby) Apply(batches []store.Batch) { s.index.Apply(batches) }

@@ -5660,9 +5660,12 @@
   edits:
   - file: broker/queue/internal/flow/step.go
     find: |-
-      named && other.wins()
+      func (s *Step) Winner() (oldest *Step) {
     put: |-
-      (named || fault("flow.winner-not-named")) && other.wins()
+      func (s *Step) Winner() (oldest *Step) {
+      if len(s.Links().Any) > 0 && fault("flow.winner-not-named") {
+      for _, other := range s.Owner.Steps() { if other.wins() { return other } }
+      }
 
 - id: flow.attempts-always-reset
   side: broker
@@ -5696,9 +5699,9 @@
   edits:
   - file: broker/queue/internal/flow/node.go
     find: |-
-      if !slices.ContainsFunc(n.Steps(), placed) {
+      if !slices.ContainsFunc(steps, placed) {
     put: |-
-      if !slices.ContainsFunc(n.Steps(), placed) || fault("flow.failure-listed-last") {
+      if !slices.ContainsFunc(steps, placed) || fault("flow.failure-listed-last") {
 
 - id: flow.timeout-not-closed
   side: broker

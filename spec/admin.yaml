@@ -1196,7 +1196,7 @@ types:
       - {name: gate, type: string, optional: true, values: [paused, concurrency, rate, failover], doc: "What keeps it from delivering now."}
       - {name: policy, type: queue_policy, optional: true, doc: "Its settings, if it has any."}
       - {name: held_seconds, type: seconds, optional: true, doc: "The longest time for which a group with a blocked message has waited for its first."}
-      - {name: stall, type: string, optional: true, values: [paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority, backlog], doc: "Why messages have waited for queue_stall_ms or longer. Of several causes it is the first in this list."}
+      - {name: stall, type: string, optional: true, values: [room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority, backlog], doc: "Why messages have waited for queue_stall_ms or longer. Of several causes it is the first in this list."}
       - {name: stall_message, type: string, optional: true, doc: "A human-readable description of every such cause. It names no group or unique key."}
       - {name: held_slots, type: u64, optional: true, doc: "Reservations that last although their job was cancelled or their session has ended."}
       - {name: held_slot, type: held_slot, optional: true, doc: "The one that has lasted longest."}

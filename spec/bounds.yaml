@@ -789,11 +789,11 @@ bounds:
   queue_depth_max:
     {default: 1000000, unit: "messages", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "only that request needs to fail"}
+     because: "Unless it is set, fitzd raises it on a machine with more memory (Q-25)."}
   queue_bytes_max:
     {default: 2147483648, unit: "bytes incl. overhead", scope: "queue", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "only that request needs to fail"}
+     because: "Unless it is set, fitzd raises it on a machine with more memory and disk (Q-25)."}
   queue_message_overhead:
     {default: 256, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",
@@ -1013,7 +1013,23 @@ bounds:
   queue_index_bytes_max:
     {default: 1879048192, unit: "bytes incl. overhead", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005",
-     because: "About seven million plain jobs, and over four million with keep_finished. No release held more of any kind."}
+     because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."}
+  queue_index_total_bytes_max:
+    {default: 0, unit: "bytes incl. overhead, 0 for no limit", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
+     beyond: "4005",
+     because: "The indexes of all families must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."}
+  queue_flow_excess_bytes_max:
+    {default: 0, unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", scope: "started flows of a family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL], least: 0,
+     beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)",
+     because: "Only a flow that can store its next step can finish and free its room."}
+  queue_finishing_flows_max:
+    {default: 16, unit: "flows that continue beyond the excess", scope: "family", chosen_by: peer, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005; the job waits until one of them has ended",
+     because: "A few flows that run to their end free room, where all together would only use more."}
+  queue_finishing_bytes_max:
+    {default: 16777216, unit: "bytes that those flows add to the index, and as many of values and children", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues",
+     because: "A flow that sends children without end must not fill the memory."}
   queue_overhead:
     {default: 4096, unit: "bytes", scope: "accounting", chosen_by: local, reaction: none,
      beyond: "—",

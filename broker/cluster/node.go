@@ -168,6 +168,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	skewLimit := time.Duration(o.Config.Limits.ClusterClockSkewMs) * time.Millisecond
 	n.agreement = agreement.NewTable(n.config.Node, n.front.Clock(), skewLimit, n.digest())
+	n.agreement.SetIndexBudget(o.Config.Limits.QueueIndexTotalBytesMax)
 	options = append(slices.Clip(options), broker.WithClock(n.agreement.Clock()))
 	n.metrics, n.standby = metrics.NewCluster(n.front.Registerer()), broker.NewStandby(o.Config, options...)
 	n.metrics.SnapshotsTotal.WithLabelValues("sent")
@@ -189,7 +190,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		Domains: agreement.BuiltDomains() | o.Domains,
 		Limits:  &o.Config.Limits,
 		Engine:  timedEngine{o.Engine, o.Clock, n.diskMetrics},
-		Network: n.mesh, Mirror: n.sync.Mirror(n.standby), Files: n.sync.State,
+		Network: n.mesh, Mirror: n.sync.Mirror(n.standby), Files: n.sync.State, Indexing: n.standby.Loading,
 		Clock: o.Clock, Log: n.log, Metrics: n.metrics, Fail: o.Fail, OnLeader: n.onLeader,
 	})
 	if err != nil {

@@ -15,6 +15,7 @@ const (
 	diskFull     = "disk_full: this node takes no entries while less than half of storage_reserve_bytes is free"
 	lacksEntries = "catching_up: this node lags behind the leader"
 	lacksFiles   = "catching_up: this node lacks attachment files"
+	lacksIndex   = "catching_up: this node is building the index of its queues"
 )
 
 // readiness returns adminapi.StatusStateReady, or why this node is not ready (CL-24).
@@ -33,6 +34,8 @@ func (n *Node) readiness() string {
 		return state + ": this node reaches no leader that serves"
 	case state == adminapi.ClusterStateTakingOver:
 		return state + ": " + cmp.Or(fitness.Obstacle, "this node leads, but does not serve")
+	case fitness.CaughtUp && fitness.Indexing:
+		return lacksIndex
 	case fitness.CaughtUp:
 		return adminapi.StatusStateReady
 	case fitness.LacksFiles:

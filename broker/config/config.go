@@ -107,6 +107,7 @@ type Config struct {
 	AdminOpenReads                   bool               // on loopback, only the guarded paths ask for the admin token
 	QueueMetrics                     []pattern.Selector // the queues that have metrics of their own
 	QueueResumeSet                   bool               // the operator has set queue_resume_ms, so it limits every client
+	Derived                          []string           // the limits that FitTo has changed
 	AddressesFile                    string             // empty: none
 	LogLevel                         slog.Level
 	LogJSON                          bool
@@ -134,9 +135,10 @@ type Config struct {
 	// Warnings name settings that have no effect or were adjusted, one line each.
 	Warnings []string
 
-	file    string
-	values  map[string]string // settings as text, by name, for Print
-	secrets map[string]string // places of secrets that were given, by setting
+	file      string
+	values    map[string]string // settings as text, by name, for Print
+	secrets   map[string]string // places of secrets that were given, by setting
+	setLimits map[string]string // where the operator has set each limit
 }
 
 // Action is what a command line asks for.

@@ -77,6 +77,7 @@ func (b *builder) limits() {
 		// An operator who sets rpc_timeout_ms limits all calls, also those with a timeout of their own (P-21).
 		apply("rpc_deadline_ms", strconv.FormatInt(b.config.Limits.RPCTimeoutMs, 10), set["rpc_timeout_ms"])
 	}
+	b.config.setLimits = set
 	b.queueLimits(set)
 	b.checkLimits(set)
 }

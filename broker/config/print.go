@@ -40,6 +40,8 @@ func (c *Config) Print(w io.Writer) error {
 		switch n, ok := c.Limits.Get(b.Name); {
 		case b.Name == queueResume && !c.QueueResumeSet: // so that the output configures the same broker
 			fmt.Fprintf(out, "  # %s: %d\n", b.Name, n)
+		case slices.Contains(c.Derived, b.Name):
+			fmt.Fprintf(out, "  %s: %d # derived from this machine\n", b.Name, n)
 		case ok && b.OperatorMayChange:
 			fmt.Fprintf(out, "  %s: %d\n", b.Name, n)
 		}

@@ -93,13 +93,13 @@ func (o operator) QueueSignal(ctx context.Context, p *admindispatch.QueueSignal)
 
 // signal reports whether it has stored the value. If the step was already done, it returns once that is durable.
 func (o operator) signal(ctx context.Context, p *admindispatch.QueueSignal) (stored bool, rejection *domain.Rejection, err error) {
-	noStorage := checkStorage(o.domain, p.Family, forValue)
+	measureStorage(o.domain, p.Family)
 	rejection, err = o.domain.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
 		j := f.Jobs.Find(p.Route, p.ID)
 		if j == nil || j.Erased() {
 			return change{}, reject(wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 		}
-		c, done, rejection := f.setValue(j, p.Step, p.Body, p.Replace, noStorage)
+		c, done, rejection := f.setValue(j, p.Step, p.Body, p.Replace)
 		stored = done == nil && rejection == nil
 		return c, rejection
 	})

@@ -30,6 +30,8 @@ type fate struct {
 	job *backlog.Job
 	to  backlog.State // ready, delayed or dead
 	at  clock.Instant // the end of the delay
+
+	shortage *backlog.Shortage // for which it waits instead of being ready, or nil
 }
 
 // decide returns the fate of a job after an event, and changes nothing.
@@ -76,7 +78,11 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 // publish moves a job to its fate. The step ends with announce.
 func (a *attempts) publish(x fate) {
 	f, j := a.family, x.job
-	f.Jobs.Return(j, x.to, x.Details, x.at)
+	if x.shortage != nil && x.to == backlog.Ready {
+		f.waitForRoom(x)
+	} else {
+		f.Jobs.Return(j, x.to, x.Details, x.at)
+	}
 	f.Flows.Observe(j)
 	if x.to != backlog.Dead {
 		return

@@ -58,21 +58,23 @@ func (d *Domain) parseAny(name string, req *wire.QueueAwaitStepRequestView) ([]s
 	return names, d.Require(wire.CapFlowScope)
 }
 
-// checkWait returns why a job cannot wait for a step.
+// checkWait returns why a job cannot wait for a step, or with anyOf for one of some others.
 func (f *family) checkWait(j *backlog.Job, name string, anyOf []string) *domain.Rejection {
-	return cmp.Or(f.checkNewStep(j, name, 0), f.checkStepRoom(j, name, 0), f.checkAny(j, name, anyOf))
-}
-
-// checkAny returns why a step cannot wait for one of some others.
-func (f *family) checkAny(j *backlog.Job, name string, anyOf []string) *domain.Rejection {
-	n := f.Flows.Node(j.ID)
-	switch step := n.Step(name); {
+	if rejection := f.checkNewStep(j, name, 0); rejection != nil {
+		return rejection
+	}
+	need := f.stepNeed(j, name)
+	switch step := f.Flows.Node(j.ID).Step(name); {
 	case !replacesAny(step, anyOf):
-		return nil
 	case step != nil && step.HasJobs():
 		return badRequest("step %q has jobs, and cannot wait for other steps", name)
+	default:
+		need.Index += flow.LinksCharge(&rows.StepLinks{Any: anyOf})
 	}
-	return f.checkIndexRoom(j, n.Charge(name)+flow.LinksCharge(&rows.StepLinks{Any: anyOf}))
+	if need.Index == 0 {
+		return nil
+	}
+	return f.claimRoom(j, name, f.stepStage(j), need)
 }
 
 // replacesAny reports whether a request changes the names for which a step waits. The step may be nil.

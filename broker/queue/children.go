@@ -1,9 +1,9 @@
 package queue
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -27,8 +27,7 @@ type parentStep struct {
 	allowFailure bool
 	send         backlog.Send
 	sessionless  bool
-	paths        []string          // of the queues of its jobs
-	noStorage    *domain.Rejection // of checkStorage; a commit checks that itself
+	paths        []string // of the queues of its jobs
 
 	// check sets these.
 	job      *backlog.Job
@@ -159,12 +158,29 @@ func (f *family) checkChildren(r pattern.Route, jobs []Job, p *parentStep) *doma
 		return p.checkRepetition()
 	}
 	if len(jobs) == 0 {
-		return f.checkStepRoom(p.job, p.Name, 0)
+		return f.claimRoom(p.job, p.Name, f.stepStage(p.job), f.stepNeed(p.job, p.Name))
 	}
 	for i := range jobs {
 		p.adopt(f, &jobs[i], i == 0)
 	}
-	return cmp.Or(p.noStorage, f.checkSend(r, jobs, dedup.Verdict{}))
+	g, rejection := f.planSend(r, jobs, dedup.Verdict{})
+	if rejection != nil {
+		return rejection
+	}
+	return p.claimRoom(f, r, g, true)
+}
+
+// claimRoom is growth.check for children, which have the room of their parent's flow. Without stores, the same commit
+// frees as much storage as they take.
+func (p *parentStep) claimRoom(f *family, r pattern.Route, g growth, stores bool) *domain.Rejection {
+	if rejection := g.checkCounts(f); rejection != nil {
+		return rejection
+	}
+	need := backlog.Need{
+		Path: strings.Clone(r.Path()), Jobs: max(g.depth, 0), Bytes: max(g.bytes, 0), Index: max(g.index, 0),
+		Stores: stores,
+	}
+	return f.claimRoom(p.job, p.Name, f.stepStage(p.job), need)
 }
 
 // sendChildren stores jobs together with their step, and replies once that is durable.

@@ -42,6 +42,8 @@ type Domain struct {
 	Format func() uint64
 	// Streams gets the endings of jobs. It is set before Load.
 	Streams domain.Appender
+	// Budget is the memory that the indexes of all families share. A cluster replaces its Limit before Load.
+	Budget *state.Budget
 
 	metrics  *metrics.Queue
 	started  clock.Instant
@@ -53,12 +55,12 @@ type Domain struct {
 
 // New returns a domain without queues. Tokens and jitter are drawn from the seed.
 func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
-	d := &Domain{metrics: m, started: env.Clock.Now()}
+	d := &Domain{metrics: m, started: env.Clock.Now(), Budget: state.NewBudget(env.Limits, env.Store.Families())}
 	d.Durable = domain.NewDurable(env, kit.QueueTraits(env, m), func() *family { // for one family at a time
 		seed = sha256.Sum256(seed[:])
 		return &family{domain: d, secret: sha256.Sum256(append(seed[:], 0))}
 	})
-	d.View = view.New(d.Durable, m)
+	d.View = view.New(d.Durable, m, d.Budget)
 	exportLabels(m)
 	return d
 }
@@ -67,6 +69,15 @@ func New(env domain.Env, m *metrics.Queue, seed [32]byte) *Domain {
 func (d *Domain) RaiseIDs(floor uint64) error {
 	d.ids.Raise(d.Store, floor)
 	return nil
+}
+
+// Unload is part of domain.Stoppable. The other families get the memory of this one.
+func (d *Domain) Unload(number uint32) {
+	b := d.Find(number)
+	d.Durable.Unload(number)
+	if b != nil {
+		b.Do(b.Family.ReleaseIndex)
+	}
 }
 
 // Subscribe registers for notifications of ready jobs (W-91 to W-93).

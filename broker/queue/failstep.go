@@ -20,7 +20,7 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 		return
 	}
 	failure := domain.Encode(new(req.Failure.Owned()))
-	noStorage := checkStorage(d, s.Family(), forValue)
+	measureStorage(d, s.Family())
 	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(failure), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
@@ -36,7 +36,7 @@ func (d *Domain) FailStep(s peer.Session, call peer.Call, r pattern.Route, req w
 			f.whenDurable(s, call, step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
 			return
 		}
-		if rejection := cmp.Or(f.checkFailure(j, name, follows, len(failure)), noStorage); rejection != nil {
+		if rejection := f.checkFailure(j, name, follows, len(failure)); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
@@ -54,5 +54,8 @@ func (f *family) checkFailure(j *backlog.Job, name, follows string, bytes int) *
 	if follows != "" && (follows == name || f.Flows.Node(j.ID).Step(follows) == nil) {
 		return badRequest("follows: the job has no other step %q", follows)
 	}
-	return cmp.Or(f.domain.Require(wire.CapFlowScope), noteFatal(j, f.checkNewStep(j, name, 0)), f.checkStepRoom(j, name, bytes))
+	if rejection := cmp.Or(f.domain.Require(wire.CapFlowScope), noteFatal(j, f.checkNewStep(j, name, 0))); rejection != nil {
+		return rejection
+	}
+	return f.claimValueRoom(j, name, finishedWork, bytes)
 }

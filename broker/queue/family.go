@@ -31,6 +31,9 @@ type family struct {
 	attempts attempts
 	waiters  waiters
 
+	finishing finishing
+	roomTimer roomTimer
+
 	secret      [sha256.Size]byte    // from which tokens are drawn
 	keeping     map[*backlog.Job]int // KEEP requests whose write is not durable yet
 	configuring int                  // changes of policies that are not durable yet
@@ -46,6 +49,7 @@ type family struct {
 func (f *family) Init() {
 	f.attempts.family, f.Stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
 	f.steering, f.Bodies = map[uint64]int{}, &f.domain.bodies
+	f.Budget, f.roomTimer.family = f.domain.Budget, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
@@ -61,6 +65,7 @@ func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
 	f.Matcher.Use(x.Jobs, x.Wheel)
 	f.Outbox = f.newOutbox()
+	f.ReportIndex()
 }
 
 func (f *family) drains() bool { return f.draining || f.domain.draining.Load() }
@@ -74,6 +79,10 @@ func (f *family) token() uint64 {
 // announce ends a step that may have made jobs ready: parked requests are served, and what they leave
 // is notified.
 func (f *family) announce() {
+	f.ReportIndex()
+	if f.Jobs.Totals().WaitingForRoom > 0 {
+		f.retryWhereRoom()
+	}
 	if !f.Jobs.HasReadied() {
 		return
 	}

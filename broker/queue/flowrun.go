@@ -5,6 +5,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -28,16 +29,19 @@ func failedForGood(j *backlog.Job, reason string) bool {
 // mayComplete reports whether a token can complete a job. A delivery that was suspended has not done its
 // remaining steps, and only of the latest delivery is that known.
 func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
-	steps := f.Flows.Node(j.ID).Steps()
-	if len(steps) == 0 || len(steps) == 1 && steps[0].HasJobs() && !steps[0].Children { // after suspends no delivery
+	n := f.Flows.Node(j.ID)
+	if n.StepCount() == 0 {
 		return true
+	}
+	if after := n.Step(flow.After); n.StepCount() == 1 && after != nil && after.HasJobs() && !after.Children {
+		return true // that step suspends no delivery
 	}
 	return token != 0 && token == j.Token() && !j.WasSuspended()
 }
 
 // hasBegunFlow reports whether replacing the job would abandon a flow that is partly done.
 func (f *family) hasBegunFlow(j *backlog.Job) bool {
-	return len(f.Flows.Node(j.ID).Steps()) > 0 || j.Run().Stepping
+	return f.Flows.Node(j.ID).StepCount() > 0 || j.Run().Stepping
 }
 
 // noteOccurrence follows the send of a schedule's job, which may be the successor of a running one.

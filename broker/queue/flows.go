@@ -29,7 +29,7 @@ func (f *family) checkNewStep(j *backlog.Job, name string, planned int) *domain.
 	switch n := f.Flows.Node(j.ID); {
 	case !f.domain.Stores(wire.CapFlows):
 		return reject(wire.CodeQueueFull, TextNoFlows)
-	case int64(len(n.Steps())+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil:
+	case int64(n.StepCount()+planned) >= f.Limits.QueueStepsMax && n.Step(name) == nil:
 		return badRequest("step %q %s", name, f.textTooManySteps(j))
 	}
 	return nil

@@ -50,3 +50,6 @@ func StrandedRemedy(p domain.Payload) string { return view.StrandedRemedy(p) }
 
 // DescribeStall says how long jobs have waited and why, as in "waited for 5m0s: the queue is paused".
 func DescribeStall(s wire.QueueStall) string { return view.DescribeStall(s) }
+
+// StallCauseName returns the name of a cause in a Stalled, which may be one that INFO does not have.
+func StallCauseName(cause wire.QueueStallCause) string { return view.CauseName(cause) }

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"time"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/index"
@@ -41,13 +43,14 @@ func (d *Domain) LoadFamily(number uint32) error {
 }
 
 func (d *Domain) load(stored store.Reader) error {
-	l := index.NewLoader(&d.ids, d.Clock)
+	l, progress := index.NewLoader(&d.ids, d.Clock), d.loadProgress()
 	for _, t := range index.FamilyTables() {
 		err := stored.Each(t, func(k store.Key, value []byte) (valid bool) {
 			d.With(k.Family, func(f *family) {
 				f.loading = true
 				_, valid = l.Add(&f.Index, t, k, value)
 			})
+			progress()
 			return valid
 		})
 		if err != nil {
@@ -57,12 +60,27 @@ func (d *Domain) load(stored store.Reader) error {
 	for _, f := range d.families() {
 		if stored.Shows(f.Number) {
 			f.Do(func() { f.loading = false })
+			f.Do(f.ReportIndex)
 			f.Do(func() { f.Jobs.StartLimiters(d.Store.CounterFloor()) })
 			f.Do(f.sweeper.Schedule)
 			f.Do(f.attempts.cancelSuperseded)
 		}
 	}
 	return d.loadOutboxes(stored, stored.Shows)
+}
+
+// loadProgress returns a function that counts a loaded row. It logs the count now and then, because a start with a large
+// backlog would otherwise look like a hang.
+func (d *Domain) loadProgress() func() {
+	const every, rowsPerCheck = 5 * time.Second, 1 << 14
+	rows, next := 0, d.Clock.Now().Add(every)
+	return func() {
+		rows++
+		if rows%rowsPerCheck == 0 && d.Clock.Now() >= next {
+			d.Log.Info("loading the queues", "rows", rows)
+			next = d.Clock.Now().Add(every)
+		}
+	}
 }
 
 // adopt takes the index from a mirror. Its time grows with the queues and their stored pauses and buckets, not with

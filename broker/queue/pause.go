@@ -85,8 +85,8 @@ func (f *family) pauseLimit(q *backlog.Queue, group string, groupsMax int64) str
 	case group == "" || paused:
 	case int64(f.Jobs.Totals().PausedGroups) >= groupsMax:
 		return "queue_paused_groups_max"
-	case f.IndexBytes()+backlog.LimiterCharge(group) > f.Limits.QueueIndexBytesMax:
-		return "queue_index_bytes_max"
+	case backlog.LimiterCharge(group) > f.IndexRoom().Free:
+		return f.IndexRoom().Limit
 	}
 	return ""
 }

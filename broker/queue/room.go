@@ -130,27 +130,37 @@ func (g growth) reclaimQueues(f *family, spared map[string]growth) {
 // check rejects a growth for which there is no room. Clients rely on the limit's name
 // coming first.
 func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
+	if rejection := g.checkCounts(f); rejection != nil {
+		return rejection
+	}
 	var deadLetters uint64
 	var depth, bytes int64
 	if q := f.Jobs.Queue(r.Path()); q != nil {
 		depth, bytes, deadLetters = q.Depth(), f.BytesOf(q), q.Count(backlog.Dead)
 	}
 	exceeds := func(used, added, limit int64) bool { return used+added > limit && (added > 0 || !g.unique) }
+	switch index := f.IndexRoom(); {
+	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
+		return full("queue_depth_max", "queue", deadLetters)
+	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
+		return full("queue_bytes_max", "queue", deadLetters)
+	case exceeds(0, g.index, index.Free):
+		return full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
+	case g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free):
+		rejection := full(index.Limit, "queue", deadLetters)
+		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
+		return rejection
+	}
+	return nil
+}
+
+// checkCounts is the part of check that has no excess for flows.
+func (g growth) checkCounts(f *family) *domain.Rejection {
 	switch {
 	case g.queues > 0 && int64(f.Jobs.Queues().Len())+g.queues > f.Limits.QueuesPerFamilyMax:
 		return reject(wire.CodeQueueFull, "queues_per_family_max is reached")
 	case g.bucket && g.depth > 0 && int64(f.Jobs.Totals().RatedGroups) >= f.Limits.QueueRatedGroupsMax:
 		return reject(wire.CodeQueueFull, "queue_rated_groups_max is reached; a group counts until its rate has recovered")
-	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
-		return full("queue_depth_max", "queue", deadLetters)
-	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
-		return full("queue_bytes_max", "queue", deadLetters)
-	case exceeds(f.IndexBytes(), g.index, f.Limits.QueueIndexBytesMax):
-		return full("queue_index_bytes_max", "family", f.Jobs.Totals().Jobs[backlog.Dead])
-	case g.index > 0 && f.CrowdsOut(r.Path(), g.index):
-		rejection := full("queue_index_bytes_max", "queue", deadLetters)
-		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
-		return rejection
 	}
 	return nil
 }

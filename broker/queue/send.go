@@ -110,7 +110,7 @@ func (d *Domain) send(
 		bytes += len(jobs[i].value)
 	}
 	if parent != nil {
-		parent.noStorage = checkStorage(d, s.Family(), forSend)
+		measureStorage(d, s.Family())
 		for i := range jobs {
 			parent.digest(r, &jobs[i])
 		}
@@ -204,19 +204,28 @@ func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req 
 
 // checkSend returns why jobs cannot be stored in a queue, or nil. v is about their idempotency key.
 func (f *family) checkSend(r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
+	g, rejection := f.planSend(r, jobs, v)
+	if rejection != nil {
+		return rejection
+	}
+	return g.check(f, r)
+}
+
+// planSend is checkSend without the check for room, and returns the growth for that.
+func (f *family) planSend(r pattern.Route, jobs []Job, v dedup.Verdict) (g growth, _ *domain.Rejection) {
 	if v.Code != 0 {
-		return reject(v.Code, v.Text)
+		return g, reject(v.Code, v.Text)
 	}
 	var p plan
 	for i := range jobs {
 		if rejection := p.checkOptions(f, &jobs[i]); rejection != nil {
-			return rejection
+			return g, rejection
 		}
 	}
-	g := p.add(f, r, jobs, true)
+	g = p.add(f, r, jobs, true)
 	g.index += v.Charge(p.duplicates)
 	g.reclaimQueues(f, nil)
-	return g.check(f, r)
+	return g, nil
 }
 
 // sent is a send that is written.

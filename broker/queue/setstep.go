@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"cmp"
-
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -20,14 +18,14 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
-	noStorage := checkStorage(d, s.Family(), forValue)
+	measureStorage(d, s.Family())
 	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(req.Value), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
 		if j == nil {
 			return
 		}
-		switch c, done, rejection := f.setValue(j, name, req.Value, false, noStorage); {
+		switch c, done, rejection := f.setValue(j, name, req.Value, false); {
 		case rejection != nil:
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		case done != nil:
@@ -42,13 +40,13 @@ func (d *Domain) SetStep(s peer.Session, call peer.Call, r pattern.Route, req wi
 }
 
 // setValue gives a step its value. It returns the step instead if that is already done, unless replace overwrites its
-// value. noStorage is why the store has no room for a value, or nil.
+// value.
 func (f *family) setValue(
-	j *backlog.Job, name string, value []byte, replace bool, noStorage *domain.Rejection,
+	j *backlog.Job, name string, value []byte, replace bool,
 ) (c change, done *flow.Step, rejection *domain.Rejection) {
-	done, rejection = f.checkValue(j, name, value, noStorage)
+	done, rejection = f.checkValue(j, name, value, f.valueStage(j, name))
 	if replace && rejection == nil {
-		done, rejection = nil, cmp.Or(f.checkCorrection(j, name, value), noStorage)
+		done, rejection = nil, f.checkCorrection(j, name, value)
 	}
 	if done != nil || rejection != nil {
 		return c, done, rejection
@@ -61,7 +59,7 @@ func (f *family) setValue(
 
 // checkValue returns the step if it has a value or has timed out, or else why it cannot get this value.
 func (f *family) checkValue(
-	j *backlog.Job, name string, value []byte, noStorage *domain.Rejection,
+	j *backlog.Job, name string, value []byte, s stage,
 ) (done *flow.Step, _ *domain.Rejection) {
 	switch step := f.Flows.Node(j.ID).Step(name); {
 	case step == nil:
@@ -72,7 +70,10 @@ func (f *family) checkValue(
 	case step.HasValue || step.Closed:
 		return step, nil
 	}
-	return nil, cmp.Or(f.checkNewStep(j, name, 0), f.checkStepRoom(j, name, len(value)), noStorage)
+	if rejection := f.checkNewStep(j, name, 0); rejection != nil {
+		return nil, rejection
+	}
+	return nil, f.claimValueRoom(j, name, s, len(value))
 }
 
 // checkCorrection returns why an operator cannot replace the value or the failure of a step.
@@ -83,5 +84,5 @@ func (f *family) checkCorrection(j *backlog.Job, name string, value []byte) *dom
 	case j.State() == backlog.Reserved:
 		return badRequest("job %d is running, and may be using the value; try again after this attempt", j.ID)
 	}
-	return f.checkStepRoom(j, name, len(value))
+	return f.claimValueRoom(j, name, finishedWork, len(value))
 }

@@ -114,20 +114,21 @@ type settlements struct {
 	failed  []fate
 	steps   []*flow.Step // that the batch writes
 	noRoom  bool         // for reasons and results; workers must still be able to go on in full storage (ST-06)
-
-	noHeadroom bool // even for a result that a step needs
 }
 
 // measureRoom may ask the disk, so it precedes the lock.
 func (c *settlements) measureRoom(d *Domain, family uint32) {
 	c.noRoom = d.Store.For(family).Refusal(store.Adding) != ""
-	c.noHeadroom = c.noRoom && checkStorage(d, family, forValue) != nil
 }
 
 // losesResult reports whether a step needs the result of a completion, and storage has no room for it.
 // Only the job's holder then ends it, as a dead letter.
 func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettlementView) bool {
-	return c.noHeadroom && x.Outcome == wire.QueueOutcomeComplete && len(x.Result) > 0 && f.isNamed(j)
+	if !c.noRoom || x.Outcome != wire.QueueOutcomeComplete || len(x.Result) == 0 || !f.isNamed(j) {
+		return false
+	}
+	need := backlog.Need{Path: j.Queue.Route.Path(), Bytes: int64(len(x.Result)), Stores: true}
+	return f.claimRoom(j, "", finishedWork, need) != nil
 }
 
 // write adds a settlement that its job accepts.
@@ -148,6 +149,12 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	}
 	if e.Kind == outcome.Retried && failedForGood(j, e.Reason) {
 		e.Kind = outcome.Rejected
+	}
+	if shortage := shortageOf(j, &e); shortage != nil {
+		waits := f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed})
+		waits.shortage = shortage
+		c.fail(f, waits)
+		return
 	}
 	if e.Kind == outcome.Retried && x.Undecodable && f.domain.Stores(wire.CapJobEndings) {
 		e.Kind, e.At = outcome.Undecodable, clock.Reached(f.Clock, f.Clock.Wall())

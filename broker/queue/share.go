@@ -135,7 +135,13 @@ func (s *Share) Check() *domain.Rejection {
 		g, total = g.plus(own), total.plus(own)
 		g.index, g.queues = total.index, total.queues
 		g.reclaimQueues(f, queues)
-		if rejection := cmp.Or(plan.checkOptions(f, &p.job), g.check(f, p.route)); rejection != nil {
+		rejection := plan.checkOptions(f, &p.job)
+		if rejection == nil && p.siblings != nil {
+			rejection = p.siblings.claimRoom(f, p.route, g, total.bytes > 0)
+		} else if rejection == nil {
+			rejection = g.check(f, p.route)
+		}
+		if rejection != nil {
 			rejection.Part = p.index
 			return rejection
 		}
@@ -148,13 +154,14 @@ func (s *Share) Check() *domain.Rejection {
 func (s *Share) Completes() bool { return len(s.completions) > 0 }
 
 // Freed returns the inline bytes of the completed jobs less those of the sent ones, after Check has
-// passed. Both count with queue_message_overhead, so a job cannot pay for several empty ones.
+// passed. Both count with queue_message_overhead, so a job cannot pay for several empty ones. Children are
+// left out, because Check has found room for them.
 func (s *Share) Freed() (freed int64) {
 	for _, p := range s.completions {
 		freed += p.job.Charge()
 	}
 	for _, p := range s.sends {
-		if !p.repeats() {
+		if p.siblings == nil {
 			freed -= p.job.Bytes()
 		}
 	}

@@ -19,7 +19,7 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 	if d.rejectsEmpty(s, call, "name", name) {
 		return
 	}
-	noStorage := checkStorage(d, s.Family(), forValue)
+	measureStorage(d, s.Family())
 	d.Execute(s, call, store.Removing, len(req.Route)+len(name)+len(req.Value), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		j := f.present(s, call, r, req.MessageID)
@@ -33,7 +33,7 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			f.whenDurable(s, call, n.Step(next).Writing(), func(call peer.Call) { s.Reply(call, reply) })
 			return
 		}
-		if rejection := f.checkSignal(j, next, req.Value, noStorage); rejection != nil {
+		if rejection := f.checkSignal(j, next, req.Value); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
@@ -48,7 +48,7 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 
 // checkSignal returns why a step without a value cannot take a signal. One for which the job already waits needs no
 // new step, so the limit on signals does not apply.
-func (f *family) checkSignal(j *backlog.Job, name string, value []byte, noStorage *domain.Rejection) *domain.Rejection {
+func (f *family) checkSignal(j *backlog.Job, name string, value []byte) *domain.Rejection {
 	n, limit := f.Flows.Node(j.ID), f.Limits.QueueStepsMax/2
 	switch {
 	case len(name) > bounds.QueueStepNameBytesMax:
@@ -56,6 +56,6 @@ func (f *family) checkSignal(j *backlog.Job, name string, value []byte, noStorag
 	case n.Step(name) == nil && n.Signals() >= limit:
 		return badRequest("job %d has %d signals, which is half of queue_steps_max", j.ID, limit)
 	}
-	_, rejection := f.checkValue(j, name, value, noStorage)
+	_, rejection := f.checkValue(j, name, value, f.signalStage(j, name))
 	return cmp.Or(f.domain.Require(wire.CapFlowScope), rejection)
 }

@@ -42,9 +42,8 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		d.ReplyDispatchError(s, call, wire.CodeQueueFull, TextNoFlows)
 		return
 	}
-	var storage stepStorage
 	if req.HasName {
-		storage = checkStepStorage(d, s.Family())
+		measureStorage(d, s.Family())
 	}
 	d.Execute(s, call, store.Reading, len(req.Route)+len(req.Name), func(f *family, now clock.Instant) {
 		f.Serve(now)
@@ -54,14 +53,14 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 		}
 		steps, rejection := selectSteps(f.Flows.Node(req.MessageID), &req)
 		if rejection == nil && req.HasName {
-			rejection = f.beginStep(j, string(req.Name), storage)
+			rejection = f.beginStep(j, string(req.Name))
 		}
 		if rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
 		reply := pageOfSteps(steps, now)
-		steps = slices.Clone(steps[:len(reply.Steps)])
+		steps = steps[:len(reply.Steps)]
 		f.whenDurable(s, call, slices.ContainsFunc(steps, (*flow.Step).Writing), func(call peer.Call) {
 			f.answerSteps(s, call, steps, reply)
 		})
@@ -70,12 +69,18 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 
 // selectSteps returns the steps that a request asks for. n may be nil.
 func selectSteps(n *flow.Node, req *wire.QueueStepsRequestView) ([]*flow.Step, *domain.Rejection) {
-	steps := n.Steps()
-	if !req.HasName || len(req.After) > 0 { // the read before a step's function needs no order
-		steps = n.Listed()
+	if req.HasName && len(req.After) == 0 { // the read before a step's function needs no order
+		if step := n.Step(string(req.Name)); step != nil {
+			return []*flow.Step{step}, nil
+		}
+		return nil, nil
+	}
+	steps := n.Listed()
+	indexOf := func(name []byte) int {
+		return slices.IndexFunc(steps, func(step *flow.Step) bool { return step.Name == string(name) })
 	}
 	if len(req.After) > 0 {
-		at := slices.Index(steps, n.Step(string(req.After)))
+		at := indexOf(req.After)
 		if at < 0 {
 			return nil, badRequest("after: the job has no step %q", req.After)
 		}
@@ -84,7 +89,7 @@ func selectSteps(n *flow.Node, req *wire.QueueStepsRequestView) ([]*flow.Step, *
 	if !req.HasName {
 		return steps, nil
 	}
-	if at := slices.Index(steps, n.Step(string(req.Name))); at >= 0 {
+	if at := indexOf(req.Name); at >= 0 {
 		return steps[at : at+1], nil
 	}
 	return nil, nil

@@ -20,18 +20,35 @@ func Of(limit int64, families uint32) int64 {
 // Pool counts what each family uses of one limit. It is safe for concurrent use, and calls nothing
 // while it holds its lock.
 type Pool struct {
+	mu           sync.Mutex
 	limit, share int64
-
-	mu     sync.Mutex
-	used   []int64 // by family; index 0 counts all that have no share
-	total  int64
-	unused int64 // of all shares
+	used         []int64 // by family; index 0 counts all that have no share
+	total        int64
+	unused       int64 // of all shares
 }
 
 // NewPool returns an unused limit with shares for the families 1 to families.
 func NewPool(limit int64, families uint32) *Pool {
 	share := Of(limit, families)
 	return &Pool{limit: limit, share: share, used: make([]int64, families+1), unused: share * int64(families)}
+}
+
+// SetLimit changes the limit, and the shares with it. What the families use stays.
+func (p *Pool) SetLimit(limit int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.limit, p.share, p.unused = limit, Of(limit, uint32(len(p.used)-1)), 0
+	for family := range p.used {
+		p.unused += p.left(uint32(family))
+	}
+}
+
+// Room returns the most that Take would accept. It is negative if the family has used its share, and Add has
+// exceeded the rest.
+func (p *Pool) Room(family uint32) int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.room(family)
 }
 
 // Take counts n for a family if it fits, and reports whether it did.
@@ -91,9 +108,15 @@ func (p *Pool) Unused(family uint32) (own, others int64) {
 	return own, p.unused - own
 }
 
-func (p *Pool) fits(family uint32, n int64) bool {
+func (p *Pool) fits(family uint32, n int64) bool { return n <= p.room(family) }
+
+func (p *Pool) room(family uint32) int64 {
 	own := p.left(family)
-	return own > 0 && n <= own || n <= p.limit-p.total-(p.unused-own)
+	common := p.limit - p.total - (p.unused - own)
+	if own > 0 {
+		return max(own, common)
+	}
+	return common
 }
 
 func (p *Pool) add(family uint32, n int64) {

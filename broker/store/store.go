@@ -234,8 +234,11 @@ func (s *Store) full() bool {
 	if now, last := s.clock.Now(), s.measured.Load(); now.Sub(clock.Instant(last)) >= spaceAge && s.measured.CompareAndSwap(last, int64(now)) {
 		s.spaceProbe.Run(s.measure)
 	}
-	return s.free.Load() < s.reserve.Load()+uint64(s.pending.Load())
+	return s.belowReserve()
 }
+
+// belowReserve is full without a new measurement.
+func (s *Store) belowReserve() bool { return s.free.Load() < s.reserve.Load()+uint64(s.pending.Load()) }
 
 func (s *Store) measure() {
 	free, total := s.engine.Space()

@@ -124,17 +124,14 @@ func (t Tenant) Refusal(need Need) string {
 	return cmp.Or(t.Full(), t.crowds(0))
 }
 
-// RefusalBeyond is Refusal(Adding) for a write that may exceed the family's quota by so many bytes. The disk's
-// reserve and the other families' shares still apply.
-func (t Tenant) RefusalBeyond(headroom int64) string {
-	if reason := t.Refusal(Adding); reason == "" || headroom == 0 {
-		return reason
+// BeyondQuota is Recheck(Adding) for a write that may exceed the family's quota. It returns what is left of the quota,
+// which may be negative, and any other reason to reject the write. Both are as Refusal(Adding) last measured them.
+func (t Tenant) BeyondQuota() (inQuota int64, refusal string) {
+	inQuota, onDisk := t.measuredRoom()
+	if refusal = t.Refusal(Removing); refusal == "" && t.belowReserve() {
+		refusal = textReserve
 	}
-	if reason := cmp.Or(t.Refusal(Removing), t.refusal(Adding, false)); reason != "" {
-		return reason
-	}
-	pending := t.tenants.queued.UsedBy(t.family)
-	return t.usedUp(min(t.Quota()-t.Usage(), plenty)+headroom-pending, t.diskRoom()-pending)
+	return inQuota, cmp.Or(refusal, t.usedUp(plenty, onDisk))
 }
 
 // Recheck is Refusal for a write that was accepted and then parked. Meanwhile the store may have closed or fallen behind, or the
@@ -143,9 +140,14 @@ func (t Tenant) Recheck(need Need) string {
 	if reason := t.Refusal(Removing); reason != "" || need != Adding {
 		return reason
 	}
+	return t.usedUp(t.measuredRoom())
+}
+
+// measuredRoom returns what Full last found left of the quota and of the share of the disk, less the writes since.
+func (t Tenant) measuredRoom() (inQuota, onDisk int64) {
 	r, pending := t.tenants.roomOf(t.family), t.tenants.queued.UsedBy(t.family)
 	added := r.added.Load() // after pending, so that a write that completes meanwhile is not missed
-	return t.usedUp(r.quota.Load()-added-pending, r.disk.Load()-added-pending)
+	return r.quota.Load() - added - pending, r.disk.Load() - added - pending
 }
 
 // Full returns why the family's quota or share of the disk allows no more data, or the empty string. The store must be open.
@@ -174,11 +176,16 @@ func (t Tenant) fullWith(bytes int64) string {
 func (t Tenant) usedUp(inQuota, onDisk int64) string {
 	switch {
 	case inQuota <= 0:
-		return fmt.Sprintf("storage full: the family has reached its storage_quota of %d bytes", t.Quota())
+		return t.TextQuota()
 	case onDisk <= 0:
 		return "storage full: the remaining space is reserved for other families"
 	}
 	return ""
+}
+
+// TextQuota is the reason of a rejection at the family's quota.
+func (t Tenant) TextQuota() string {
+	return fmt.Sprintf("storage full: the family has reached its storage_quota of %d bytes", t.Quota())
 }
 
 // NoRoom is Store.NoRoom for a batch of the family.

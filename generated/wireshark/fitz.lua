@@ -1778,6 +1778,10 @@ layouts["queue.info.reply"] = {
     doc = "Why it last happened."},
   {name = "suspended", kind = "number", size = 8, presence = "tail_flag",
     doc = "How many of the blocked jobs wait for a step, if any."},
+  {name = "waiting_for_room", kind = "number", size = 8, presence = "tail_flag",
+    doc = "How many of the delayed jobs wait until there is room for their next step, if any."},
+  {name = "room_cause", kind = "string", presence = "tail_flag",
+    doc = "The limit for which they have waited longest."},
 }
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",

@@ -21,8 +21,8 @@ var retentionKey = GroupRetention + "/" + settings.SettingStreamRetention.Name
 var machineLimits = []string{
 	"attachment_buffer_bytes_max", "attachment_open_max", "cluster_disk_write_ms", "cluster_log_bytes_max",
 	"cluster_log_entries_max", "connections_max", "inbound_total_bytes_max", "kv_cache_bytes",
-	"outbound_total_bytes_max", "preauth_sessions_max", "storage_cache_bytes", "storage_memory_bytes_max",
-	"storage_memtable_bytes", "storage_reserve_bytes",
+	"outbound_total_bytes_max", "preauth_sessions_max", "queue_index_total_bytes_max", "storage_cache_bytes",
+	"storage_memory_bytes_max", "storage_memtable_bytes", "storage_reserve_bytes",
 }
 
 // Digest returns the digests of the settings in which nodes must agree (CL-20). It compares what a
@@ -52,7 +52,8 @@ func Digest(c *config.Config, private bool, remote reload.Remote) Digests {
 	defaults := bounds.Default()
 	for _, b := range bounds.All {
 		value, _ := c.Limits.Get(b.Name)
-		if usual, _ := defaults.Get(b.Name); value != usual && !slices.Contains(machineLimits, b.Name) {
+		followsMachine := slices.Contains(machineLimits, b.Name) || slices.Contains(c.Derived, b.Name)
+		if usual, _ := defaults.Get(b.Name); value != usual && !followsMachine {
 			d.add(GroupLimits, b.Name, strconv.FormatInt(value, 10))
 		}
 	}

@@ -28,6 +28,8 @@ type Report struct {
 	Settings Digests          `json:"settings,omitempty"`
 	// Outvoted means that no majority is known to have the sender's retention rules.
 	Outvoted bool `json:"outvoted,omitempty"`
+	// IndexBudget is the sender's queue_index_total_bytes_max. Releases up to 0.4.0 send none.
+	IndexBudget int64 `json:"index_budget,omitempty"`
 }
 
 // Table holds the latest report of each other node. It is safe for concurrent use.
@@ -42,6 +44,7 @@ type Table struct {
 
 	mu        sync.Mutex
 	settings  Digests
+	budget    int64            // see Report.IndexBudget
 	peers     map[string]*peer // also those that have become unreachable
 	voters    []string
 	reachable []string
@@ -52,12 +55,14 @@ type peer struct {
 	process  uint64 // 0 if it sends no report
 	origin   span
 	echo     int64
+	budget   int64
 	settings Digests
 }
 
 // verdict is what follows from the reports. It is replaced, and never changed.
 type verdict struct {
 	clocks
+	budget   int64 // the least that is not 0
 	outvoted bool
 	older    bool // a voter sends no report
 	unheard  bool // a voter has not been heard since this node started
@@ -77,7 +82,7 @@ func NewTable(name string, own clock.Clock, skewLimit time.Duration, settings Di
 func (t *Table) Report() Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := Report{Process: t.process, Echoes: map[uint64]int64{}, Settings: t.settings, Outvoted: t.Outvoted()}
+	r := Report{Process: t.process, Echoes: map[uint64]int64{}, Settings: t.settings, Outvoted: t.Outvoted(), IndexBudget: t.budget}
 	for _, p := range t.peers {
 		if p.process != 0 {
 			r.Echoes[p.process] = p.echo
@@ -101,6 +106,7 @@ func (t *Table) Hear(name string, r Report) {
 		t.peers[name] = p
 	}
 	p.process, p.settings, p.echo = r.Process, r.Settings, wall-plausible(r.Sent)
+	p.budget = r.IndexBudget
 	if r.Process == 0 {
 		p.origin = anytime
 	} else {
@@ -148,11 +154,33 @@ func (t *Table) judge() {
 	}
 	majority := len(t.voters)/2 + 1
 	t.verdict.Store(&verdict{
+		budget:   leastBudget(t.budget, known),
 		clocks:   t.judgeClocks(known, reachable, majority),
 		outvoted: len(t.voters) == 0 || 1+t.sharingRetention(known) < majority,
 		older:    slices.ContainsFunc(known, func(p *peer) bool { return p.process == 0 }),
 		unheard:  unheard,
 	})
+}
+
+// SetIndexBudget sets this node's queue_index_total_bytes_max.
+func (t *Table) SetIndexBudget(bytes int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.budget = bytes
+	t.judge()
+}
+
+// IndexBudget returns the least queue_index_total_bytes_max of this node and the voters, or 0 if none has one. Every
+// node holds the whole index, so a voter counts while it is down too (Q-25).
+func (t *Table) IndexBudget() int64 { return t.verdict.Load().budget }
+
+func leastBudget(least int64, peers []*peer) int64 {
+	for _, p := range peers {
+		if p.budget > 0 && (least == 0 || p.budget < least) {
+			least = p.budget
+		}
+	}
+	return least
 }
 
 // OlderNodes reports whether a voter ran release 0.2.0 when it was last heard, and whether one may run it.

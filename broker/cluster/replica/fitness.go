@@ -15,6 +15,7 @@ type Fitness struct {
 	DiskFull   bool          // it takes no entries (CL-13)
 	CaughtUp   bool          // it keeps up with the leader, files included
 	LacksFiles bool          // it lacks files that it has room for and that a reachable node may have
+	Indexing   bool          // see Report.Indexing
 	Obstacle   string        // why it cannot serve although it leads, if only an operator can help
 	Writing    time.Duration // how long the write in flight has taken
 }
@@ -93,7 +94,7 @@ func (r *Replica) Fitness() Fitness {
 	now := r.Clock.Now()
 	f := Fitness{
 		DiskSlow: now < r.health.slowUntil, DiskFull: r.standsBack(), CaughtUp: r.health.pace.caughtUp, LacksFiles: r.lacksFiles(),
-		Writing: now.Sub(min(now, clock.Instant(r.writingSince.Load()))),
+		Indexing: r.indexing(), Writing: now.Sub(min(now, clock.Instant(r.writingSince.Load()))),
 	}
 	if r.leads() {
 		f.Obstacle = r.obstacle()

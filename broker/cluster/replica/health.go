@@ -27,6 +27,8 @@ type Report struct {
 	Unfit   bool     `json:"unfit,omitempty"` // it does not want to lead
 	Files   Files    `json:"files,omitzero"`
 
+	Indexing bool `json:"indexing,omitempty"` // it is building the index of its queues, and could not serve until then
+
 	OldestFormat uint64 `json:"oldest_format,omitempty"` // that its program can serve; 0 is Format
 
 	Domains agreement.Domains `json:"domains,omitempty"` // the users' own that its program serves
@@ -93,8 +95,11 @@ func (r *Replica) report() Report {
 		Applied: r.state.applied.index, Domains: r.Domains,
 		Free: r.health.free, Total: r.health.total, Low: r.low(), Unfit: r.unfit(), Files: r.Files(),
 		Blocked: r.blocked(), Replicating: r.replicating(), Skewed: r.health.skewed, Wanted: r.lead.wanted,
+		Indexing: r.indexing(),
 	}
 }
+
+func (r *Replica) indexing() bool { return r.Indexing != nil && r.Indexing() }
 
 // blocked reports whether this node leads and does not serve.
 func (r *Replica) blocked() bool {

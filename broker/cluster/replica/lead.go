@@ -172,7 +172,8 @@ func (r *Replica) Successor(name string) (string, error) {
 }
 
 // successor prefers a node that can serve the cluster's format, then one that has its files, then one
-// whose clock is right, then one that lacks no domain, and then the one that lags least.
+// whose clock is right, then one that lacks no domain, then one that has built its index, and then the one that
+// lags least.
 func (r *Replica) successor(name string) (Report, error) {
 	candidates := slices.DeleteFunc(r.otherVoters(), func(p Report) bool { return p.Unfit || name != "" && p.Name != name })
 	switch {
@@ -194,6 +195,7 @@ func (r *Replica) successor(name string) (Report, error) {
 		func(p Report) bool { return p.Files.Behind },
 		func(p Report) bool { return p.Skewed },
 		func(p Report) bool { return exceeded(p.Domains, candidates) },
+		func(p Report) bool { return p.Indexing },
 	} {
 		if suited := slices.DeleteFunc(slices.Clone(candidates), unsuited); len(suited) > 0 {
 			candidates = suited

@@ -58,10 +58,12 @@ type Options struct {
 	Network Network
 	Mirror  Mirror
 	// Files describes the files of the data that Mirror has been given. It must not wait or call the replica.
-	Files   func() Files
-	Clock   clock.Clock
-	Log     *slog.Logger
-	Metrics *metrics.Cluster
+	Files func() Files
+	// Indexing reports whether Mirror is still loading. It must not wait or call the replica, and may be nil.
+	Indexing func() bool
+	Clock    clock.Clock
+	Log      *slog.Logger
+	Metrics  *metrics.Cluster
 	// Fail gets the errors of the engine, including corruption, and must not return.
 	Fail func(error)
 	// OnLeader is called when the term or the leader's id changes; 0 means no leader. It must not wait

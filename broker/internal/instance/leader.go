@@ -29,6 +29,8 @@ type Term struct {
 	RetentionPaused func() bool
 	// OlderNodes reports whether a voter is known to run release 0.2.0, and whether one may. It may be nil.
 	OlderNodes func() (known, possible bool)
+	// IndexBudget returns the least queue_index_total_bytes_max of the nodes, or 0 if none has one. It may be nil.
+	IndexBudget func() int64
 	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
 	Format func() uint64
 }

@@ -45,7 +45,7 @@ func (in *instance) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.B
 	use := func(name string, used, limit int64) adminapi.BoundUse {
 		return adminapi.BoundUse{Name: name, Used: uint64(used), Limit: uint64(limit)}
 	}
-	return []adminapi.BoundUse{
+	all := []adminapi.BoundUse{
 		use("connections_max", int64(in.acceptor.Slots.Used()), limits.ConnectionsMax),
 		use("preauth_sessions_max", int64(in.acceptor.Preauth.Len()), limits.PreauthSessionsMax),
 		use("inbound_total_bytes_max", in.inbound.Used(), limits.InboundTotalBytesMax),
@@ -54,6 +54,10 @@ func (in *instance) boundsInUse(outbound int64, calls adminapi.RPC) []adminapi.B
 		use("rpc_running_max", int64(calls.Running), limits.RPCRunningMax),
 		use("attachment_pipe_bytes_max", in.attachment.PipeBytes(), limits.AttachmentPipeBytesMax),
 	}
+	if budget := in.queue.Budget; budget.Limit() > 0 {
+		all = append(all, use("queue_index_total_bytes_max", budget.Used(), budget.Limit()))
+	}
+	return all
 }
 
 // sample brings the metrics up to date that are looked at on request.

@@ -76,6 +76,9 @@ func newDurable(s *Setup, registry *prometheus.Registry, leases *lease.Domain, t
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet
 	d.queue.OlderNodes, d.queue.Format = term.OlderNodes, term.Format
+	if term.IndexBudget != nil {
+		d.queue.Budget.Limit = term.IndexBudget
+	}
 	if s.Standby != nil {
 		d.queue.TakeOver(func() *queue.Mirror { return standby.Take(s.Standby) })
 	}

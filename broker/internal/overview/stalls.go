@@ -28,7 +28,7 @@ func stalledFindings(stalled []queue.Stalled) (found []adminapi.Finding) {
 	}
 	delete(byCause, wire.QueueStallCauseStranded)
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
-		also := fmt.Sprintf("jobs also wait with the cause %v in ", cause)
+		also := fmt.Sprintf("jobs also wait with the cause %s in ", queue.StallCauseName(cause))
 		found = append(found, familyFindings(adminapi.FindingKindStalledJobs, also, byCause[cause], describeStalled)...)
 	}
 	return found

@@ -48,6 +48,8 @@ type Program struct {
 	FS vfs.FS
 	// Formats replaces store.Formats() in tests of migrations.
 	Formats store.History
+	// Memory sizes the limits that are not set. Without it they keep the defaults of the spec.
+	Memory Memory
 	// InitCmdline is the file with the command line of process 1, which in a container is the broker. Empty: there is none.
 	InitCmdline string
 	// Started, when not nil, is called with the running single broker; what it returns is called when the broker has ended.
@@ -76,7 +78,9 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	case config.Version:
 		fmt.Fprintln(stdout, p.about())
 		return ExitDone
-	case config.Print:
+	}
+	machine := p.fitToMachine(c)
+	if action == config.Print {
 		if err := c.Print(stdout); err != nil {
 			return p.Fail(stderr, ExitFailed, err)
 		}
@@ -86,6 +90,9 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	stderr.report = func(lines int64) { log.Warn("lines dropped", "lines", lines) }
 	for _, warning := range append(unknown, c.Warnings...) {
 		log.Warn(warning)
+	}
+	if action == config.Serve {
+		p.logDerived(log, c, machine)
 	}
 	opens := action == config.CheckData || action == config.InitCluster || action == config.RecoverCluster
 	if opens || action == config.Serve && c.Storage == config.StorageLocal {

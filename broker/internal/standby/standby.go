@@ -23,6 +23,8 @@ type Index struct {
 	Clock  clock.Clock
 	Log    *slog.Logger
 
+	loading atomic.Int32 // indexers that still read their source
+
 	mu      sync.Mutex
 	indexer *indexer // nil without an index
 }
@@ -32,9 +34,13 @@ func (s *Index) Load(from store.Source) {
 	x := &indexer{standby: s, clock: indexClock{Clock: s.Clock}, done: make(chan struct{})}
 	x.mirror = queue.NewMirror(s.Limits, &x.clock)
 	x.changed.L = &x.mu
+	s.loading.Add(1)
 	s.replace(x)
 	go x.run(from)
 }
+
+// Loading reports whether the index is still being read from its source. It does not wait.
+func (s *Index) Loading() bool { return s.loading.Load() > 0 }
 
 // Apply queues the batches for the index, if there is one.
 func (s *Index) Apply(batches []store.Batch) {
@@ -148,6 +154,7 @@ func (x *indexer) finish() {
 func (x *indexer) run(from store.Source) {
 	defer close(x.done)
 	err := errors.Join(x.mirror.Load(from, x.cancelled.Load), from.Close())
+	x.standby.loading.Add(-1)
 	if err == nil {
 		err = x.follow()
 	}

@@ -401,6 +401,7 @@ const (
 
 // Values of stall of queue.
 const (
+	QueueStallRoom         = "room"
 	QueueStallPaused       = "paused"
 	QueueStallFailover     = "failover"
 	QueueStallCancelledJob = "cancelled_job"

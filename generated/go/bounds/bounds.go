@@ -618,6 +618,19 @@ const (
 	QueueWokenRunMax = 3
 	// QueueIndexBytesMax: bytes incl. overhead, per family. An operator may change it. Beyond it: 4005.
 	QueueIndexBytesMax = 1879048192
+	// QueueIndexTotalBytesMax: bytes incl. overhead, 0 for no limit, per broker. An operator may change it. Beyond it:
+	// 4005.
+	QueueIndexTotalBytesMax = 0
+	// QueueFlowExcessBytesMax: bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family. An
+	// operator may change it. Beyond it: 4005, except for queue_finishing_flows_max flows; the job waits for room.
+	QueueFlowExcessBytesMax = 0
+	// QueueFinishingFlowsMax: flows that continue beyond the excess, per family. Beyond it: 4005; the job waits until one
+	// of them has ended.
+	QueueFinishingFlowsMax = 16
+	// QueueFinishingBytesMax: bytes that those flows add to the index, and as many of values and children, per family. An
+	// operator may change it. Beyond it: 4005; the job waits for room. From half of it on, only the first of those flows
+	// continues.
+	QueueFinishingBytesMax = 16777216
 	// QueueOverhead: bytes, per accounting.
 	QueueOverhead = 4096
 	// QueueCacheBodiesMax: bodies that were read ahead, or have just come to a short queue, per broker. Beyond it: they are
@@ -1253,8 +1266,8 @@ var All = []Bound{
 	{Name: "queue_waiters_per_queue_max", Default: QueueWaitersPerQueueMax, Least: 1, Unit: "parked requests", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_parked_per_session_max", Default: QueueParkedPerSessionMax, Least: 1, Unit: "parked requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_wildcard_queues_max", Default: QueueWildcardQueuesMax, Least: 1, Unit: "matching queues", Scope: "202", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
-	{Name: "queue_depth_max", Default: QueueDepthMax, Least: 1, Unit: "messages", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
-	{Name: "queue_bytes_max", Default: QueueBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
+	{Name: "queue_depth_max", Default: QueueDepthMax, Least: 1, Unit: "messages", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "Unless it is set, fitzd raises it on a machine with more memory (Q-25)."},
+	{Name: "queue_bytes_max", Default: QueueBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "queue", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "Unless it is set, fitzd raises it on a machine with more memory and disk (Q-25)."},
 	{Name: "queue_message_overhead", Default: QueueMessageOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "queue_reservations_per_session_max", Default: QueueReservationsPerSessionMax, Least: 1, Unit: "reservations", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queues_per_family_max", Default: QueuesPerFamilyMax, Least: 1, Unit: "queues", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
@@ -1309,7 +1322,11 @@ var All = []Bound{
 	{Name: "queue_resume_ms", Default: QueueResumeMs, Least: 1000, Unit: "ms", Scope: "stored reservation, from its last renewal", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "KEEP grants this much; a session with the capability workers is limited only if the operator sets it", Because: "The job of a killed worker waits this long."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
 	{Name: "queue_woken_run_max", Default: QueueWokenRunMax, Unit: "woken jobs that are delivered in a row", Scope: "priority of a queue", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "another ready job of that priority goes first", Because: "Flows that poll must not starve the job that they wait for."},
-	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. No release held more of any kind."},
+	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About seven million plain jobs, and over four million with keep_finished. Unless it is set, fitzd raises it to queue_index_total_bytes_max (Q-25)."},
+	{Name: "queue_index_total_bytes_max", Default: QueueIndexTotalBytesMax, Unit: "bytes incl. overhead, 0 for no limit", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "The indexes of all families must fit into memory. Unless it is set, fitzd derives it from the machine's (Q-25)."},
+	{Name: "queue_flow_excess_bytes_max", Default: QueueFlowExcessBytesMax, Unit: "bytes beyond queue_index_bytes_max, 0 for a quarter of it", Scope: "started flows of a family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005, except for queue_finishing_flows_max flows; the job waits for room (Q-146)", Because: "Only a flow that can store its next step can finish and free its room."},
+	{Name: "queue_finishing_flows_max", Default: QueueFinishingFlowsMax, Unit: "flows that continue beyond the excess", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4005; the job waits until one of them has ended", Because: "A few flows that run to their end free room, where all together would only use more."},
+	{Name: "queue_finishing_bytes_max", Default: QueueFinishingBytesMax, Least: 1, Unit: "bytes that those flows add to the index, and as many of values and children", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005; the job waits for room. From half of it on, only the first of those flows continues", Because: "A flow that sends children without end must not fill the memory."},
 	{Name: "queue_overhead", Default: QueueOverhead, Unit: "bytes", Scope: "accounting", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The index cost of an empty queue, plus four times its route length."},
 	{Name: "queue_cache_bodies_max", Default: QueueCacheBodiesMax, Unit: "bodies that were read ahead, or have just come to a short queue", Scope: "broker", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "they are read again", Because: "Sixteen backlogs can be read at a time."},
 	{Name: "queue_cache_body_max", Default: QueueCacheBodyMax, Unit: "bytes", Scope: "body that counts for queue_cache_bodies_max", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the body is not prefetched", Because: "A larger body fills a whole block of a table file."},

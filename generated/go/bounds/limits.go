@@ -145,6 +145,9 @@ type Limits struct {
 	QueueResumeMs                      int64 // ms
 	QueueIdleSecs                      int64 // s
 	QueueIndexBytesMax                 int64 // bytes incl. overhead
+	QueueIndexTotalBytesMax            int64 // bytes incl. overhead, 0 for no limit
+	QueueFlowExcessBytesMax            int64 // bytes beyond queue_index_bytes_max, 0 for a quarter of it
+	QueueFinishingBytesMax             int64 // bytes that those flows add to the index, and as many of values and children
 	WritersWaitingPerSessionMax        int64 // parked writes of one domain
 	WritersWaitingBytesMax             int64 // bytes of the parked writes of one domain, each counted with 256 more
 	AttachmentBytesMax                 int64 // bytes
@@ -363,6 +366,9 @@ func Default() Limits {
 		QueueResumeMs:                      QueueResumeMs,
 		QueueIdleSecs:                      QueueIdleSecs,
 		QueueIndexBytesMax:                 QueueIndexBytesMax,
+		QueueIndexTotalBytesMax:            QueueIndexTotalBytesMax,
+		QueueFlowExcessBytesMax:            QueueFlowExcessBytesMax,
+		QueueFinishingBytesMax:             QueueFinishingBytesMax,
 		WritersWaitingPerSessionMax:        WritersWaitingPerSessionMax,
 		WritersWaitingBytesMax:             WritersWaitingBytesMax,
 		AttachmentBytesMax:                 AttachmentBytesMax,
@@ -750,6 +756,12 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueIdleSecs
 	case "queue_index_bytes_max":
 		return &l.QueueIndexBytesMax
+	case "queue_index_total_bytes_max":
+		return &l.QueueIndexTotalBytesMax
+	case "queue_flow_excess_bytes_max":
+		return &l.QueueFlowExcessBytesMax
+	case "queue_finishing_bytes_max":
+		return &l.QueueFinishingBytesMax
 	case "writers_waiting_per_session_max":
 		return &l.WritersWaitingPerSessionMax
 	case "writers_waiting_bytes_max":

@@ -674,6 +674,8 @@ var All = []httpshape.Endpoint{
 		{Name: "ending_gap_at", Kind: "time", Path: "EndingGapAt?"},
 		{Name: "ending_gap_cause", Kind: "string", Path: "EndingGapCause?"},
 		{Name: "suspended", Kind: "long", Path: "Suspended?"},
+		{Name: "waiting_for_room", Kind: "long", Path: "WaitingForRoom?"},
+		{Name: "room_cause", Kind: "string", Path: "RoomCause?"},
 	}},
 	{Name: "queue.purge", Type: 220, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},

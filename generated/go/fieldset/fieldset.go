@@ -646,6 +646,8 @@ func RestrictQueueInfoReply(m *wire.QueueInfoReply, wants func(wire.Capabilities
 	m.HasEndingGapAt = m.HasEndingGapAt && wants(wire.CapJobSteering)
 	m.HasEndingGapCause = m.HasEndingGapCause && wants(wire.CapJobSteering)
 	m.HasSuspended = m.HasSuspended && wants(wire.CapFlows)
+	m.HasWaitingForRoom = m.HasWaitingForRoom && wants(wire.CapFlowScope)
+	m.HasRoomCause = m.HasRoomCause && wants(wire.CapFlowScope)
 }
 
 // FromQueueStoredPolicy copies the fields that m has.

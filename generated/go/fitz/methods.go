@@ -544,6 +544,10 @@ type QueueInfo struct {
 	EndingGapCause *string
 	// How many of the blocked jobs wait for a step, if any. The broker may leave it unset.
 	Suspended *uint64
+	// How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset.
+	WaitingForRoom *uint64
+	// The limit for which they have waited longest. The broker may leave it unset.
+	RoomCause *string
 }
 
 func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
@@ -618,6 +622,12 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	}
 	if r.HasSuspended {
 		v.Suspended = decodePresent(r.Suspended)
+	}
+	if r.HasWaitingForRoom {
+		v.WaitingForRoom = decodePresent(r.WaitingForRoom)
+	}
+	if r.HasRoomCause {
+		v.RoomCause = decodePresent(r.RoomCause)
 	}
 	return v
 }

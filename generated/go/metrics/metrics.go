@@ -468,10 +468,17 @@ type Queue struct {
 	DeadLettersTotal *prometheus.CounterVec
 	// Failing is fitz_queue_failing: queues whose last five attempts or more have all failed.
 	Failing prometheus.Gauge
-	// Stalled is fitz_queue_stalled: queues with jobs that have waited for queue_stall_ms, by cause paused, failover,
+	// Stalled is fitz_queue_stalled: queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover,
 	// cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate,
 	// group_rate, priority or backlog; labels: cause.
 	Stalled *prometheus.GaugeVec
+	// IndexBytes is fitz_queue_index_bytes: what the indexes of all families count for queue_index_total_bytes_max.
+	IndexBytes prometheus.Gauge
+	// IndexLimitBytes is fitz_queue_index_limit_bytes: queue_index_total_bytes_max, in a cluster the least of its nodes, or
+	// 0 without a limit.
+	IndexLimitBytes prometheus.Gauge
+	// WaitingForRoom is fitz_queue_waiting_for_room: delayed jobs that wait until there is room for their next step.
+	WaitingForRoom prometheus.Gauge
 	// DuplicatesTotal is fitz_queue_duplicates_total: requests that stored nothing because their idempotency key and
 	// sequence were already used.
 	DuplicatesTotal prometheus.Counter
@@ -547,7 +554,10 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		LostTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
 		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt, unconfirmed, undecodable, operator, dependency or storage."}, []string{"cause"}),
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
-		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
+		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
+		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all families count for queue_index_total_bytes_max."}),
+		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
+		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for their next step."}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
 		UniqueTotal:             factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_unique_total", Help: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}, []string{"outcome"}),
 		Paused:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_paused", Help: "Queues that are paused."}),

@@ -6970,12 +6970,20 @@ type QueueInfoReply struct {
 	// How many of the blocked jobs wait for a step, if any; on the wire only with HasSuspended.
 	Suspended    uint64
 	HasSuspended bool
+	// How many of the delayed jobs wait until there is room for their next step, if any; on the wire only with
+	// HasWaitingForRoom.
+	WaitingForRoom    uint64
+	HasWaitingForRoom bool
+	// The limit for which they have waited longest; at most queue_reason_bytes_max bytes, on the wire only with
+	// HasRoomCause.
+	RoomCause    string
+	HasRoomCause bool
 }
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueInfoReplyMinSize = 122
-	QueueInfoReplyMaxSize = 17736
+	QueueInfoReplyMaxSize = 18774
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7019,113 +7027,125 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	if m.HasHeldFor {
 		w.U64(m.HeldFor)
 	}
-	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasOldest)
 	}
 	if m.HasOldest {
 		w.U64(m.Oldest)
 	}
-	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasReadyStall)
 	}
 	if m.HasReadyStall {
 		m.ReadyStall.write(w)
 	}
-	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasBlockedStall)
 	}
 	if m.HasBlockedStall {
 		m.BlockedStall.write(w)
 	}
-	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasHeldSlots)
 	}
 	if m.HasHeldSlots {
 		w.U64(m.HeldSlots)
 	}
-	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasHeldSlot)
 	}
 	if m.HasHeldSlot {
 		m.HeldSlot.write(w)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 	}
-	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueInfoReply_Endings, m.Endings, bounds.RouteBytesMax)
 	}
-	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasPausedUntil)
 	}
 	if m.HasPausedUntil {
 		w.U64(m.PausedUntil)
 	}
-	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasPausedGroups)
 	}
 	if m.HasPausedGroups {
 		w.U64(m.PausedGroups)
 	}
-	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasDeadHeldGroups)
 	}
 	if m.HasDeadHeldGroups {
 		w.U64(m.DeadHeldGroups)
 	}
-	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasRateLimitedGroups)
 	}
 	if m.HasRateLimitedGroups {
 		w.U64(m.RateLimitedGroups)
 	}
-	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasPendingEndings)
 	}
 	if m.HasPendingEndings {
 		w.U64(m.PendingEndings)
 	}
-	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasEndingGaps)
 	}
 	if m.HasEndingGaps {
 		w.U64(m.EndingGaps)
 	}
-	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended {
+	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasEndingGapAt)
 	}
 	if m.HasEndingGapAt {
 		w.U64(m.EndingGapAt)
 	}
-	if m.HasEndingGapCause || m.HasSuspended {
+	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasEndingGapCause)
 	}
 	if m.HasEndingGapCause {
 		w.String(&fieldQueueInfoReply_EndingGapCause, m.EndingGapCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasSuspended {
+	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
 		w.Bool(m.HasSuspended)
 	}
 	if m.HasSuspended {
 		w.U64(m.Suspended)
+	}
+	if m.HasWaitingForRoom || m.HasRoomCause {
+		w.Bool(m.HasWaitingForRoom)
+	}
+	if m.HasWaitingForRoom {
+		w.U64(m.WaitingForRoom)
+	}
+	if m.HasRoomCause {
+		w.Bool(m.HasRoomCause)
+	}
+	if m.HasRoomCause {
+		w.String(&fieldQueueInfoReply_RoomCause, m.RoomCause, bounds.QueueReasonBytesMax)
 	}
 }
 
@@ -7182,6 +7202,10 @@ type QueueInfoReplyView struct {
 	HasEndingGapCause    bool
 	Suspended            uint64
 	HasSuspended         bool
+	WaitingForRoom       uint64
+	HasWaitingForRoom    bool
+	RoomCause            []byte
+	HasRoomCause         bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -7247,6 +7271,10 @@ func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 		HasEndingGapCause:    v.HasEndingGapCause,
 		Suspended:            v.Suspended,
 		HasSuspended:         v.HasSuspended,
+		WaitingForRoom:       v.WaitingForRoom,
+		HasWaitingForRoom:    v.HasWaitingForRoom,
+		RoomCause:            string(v.RoomCause),
+		HasRoomCause:         v.HasRoomCause,
 	}
 }
 
@@ -7378,6 +7406,18 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	}
 	if v.HasSuspended {
 		v.Suspended = r.U64(&fieldQueueInfoReply_Suspended)
+	}
+	if r.More() {
+		v.HasWaitingForRoom = r.Bool(&fieldQueueInfoReply_WaitingForRoom)
+	}
+	if v.HasWaitingForRoom {
+		v.WaitingForRoom = r.U64(&fieldQueueInfoReply_WaitingForRoom)
+	}
+	if r.More() {
+		v.HasRoomCause = r.Bool(&fieldQueueInfoReply_RoomCause)
+	}
+	if v.HasRoomCause {
+		v.RoomCause = r.String(&fieldQueueInfoReply_RoomCause, bounds.QueueReasonBytesMax)
 	}
 }
 

@@ -691,6 +691,8 @@ var (
 	fieldQueueInfoReply_EndingGapAt       = codec.Field{Name: "queue.info.reply.ending_gap_at", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_EndingGapCause    = codec.Field{Name: "queue.info.reply.ending_gap_cause", Bound: "queue_reason_bytes_max", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Suspended         = codec.Field{Name: "queue.info.reply.suspended", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_WaitingForRoom    = codec.Field{Name: "queue.info.reply.waiting_for_room", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_RoomCause         = codec.Field{Name: "queue.info.reply.room_cause", Bound: "queue_reason_bytes_max", Clause: rulesQueueInfoReply}
 )
 
 const rulesQueuePurgeRequest = "Q-63, Q-86"

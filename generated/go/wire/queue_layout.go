@@ -2870,6 +2870,21 @@ var layoutQueueInfoReply = codec.Layout{
 			Doc:      "How many of the blocked jobs wait for a step, if any.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "waiting_for_room",
+			Field:    &fieldQueueInfoReply_WaitingForRoom,
+			Type:     codec.TypeU64,
+			Doc:      "How many of the delayed jobs wait until there is room for their next step, if any.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "room_cause",
+			Field:    &fieldQueueInfoReply_RoomCause,
+			Type:     codec.TypeString,
+			Doc:      "The limit for which they have waited longest.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 

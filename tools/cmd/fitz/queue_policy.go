@@ -170,6 +170,8 @@ func (c *queueInfoCmd) Run(a *app) error {
 		f := facts{object: map[string]any{"route": c.Route, "policy": policyObject(info)}}
 		f.add("ready", info.Ready)
 		f.add("delayed", info.Delayed)
+		addIfSet(&f, "waiting_for_room", orZero(info.WaitingForRoom))
+		addIfSet(&f, "room_cause", orZero(info.RoomCause))
 		f.add("blocked", info.Blocked)
 		addIfSet(&f, "suspended", orZero(info.Suspended))
 		f.add("running", info.Running)

@@ -43,11 +43,13 @@ type Totals struct {
 	Jobs      Census
 	ReadyWith [domain.Payloads]uint64 // ready jobs with files
 	Bytes     int64                   // for queue_index_bytes_max
-	Kept      uint64                  // reservations
-	Paused    uint64                  // queues
-	Failing   uint64                  // queues
-	Moves     uint64                  // so far, by which the work of a step is limited
+	Children  Children
+	Kept      uint64 // reservations
+	Paused    uint64 // queues
+	Failing   uint64 // queues
+	Moves     uint64 // so far, by which the work of a step is limited
 
+	WaitingForRoom            uint64         // of the delayed jobs
 	PausedGroups, RatedGroups uint64         // for queue_paused_groups_max and queue_rated_groups_max
 	HeldGroups                [Causes]uint64 // with a blocked job
 }
@@ -76,7 +78,8 @@ type Backlog struct {
 	progress    map[*Job]string // of reservations
 	runs        map[*Job]Run
 	unconfirmed map[*Job]unconfirmedRetries
-	replaced    Jobs // that have had a successor since they took their unique key
+	room        *roomLines // nil while no job waits for room
+	replaced    Jobs       // that have had a successor since they took their unique key
 
 	urgent, deferred []*limiter                        // whose rows may be out of date
 	loaded           btree.Map[string, *rows.Throttle] // by key, until StartLimiters

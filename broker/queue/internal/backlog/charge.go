@@ -47,3 +47,19 @@ func (q *Queue) chargeIndex(bytes int64) {
 	q.stats.IndexBytes += bytes
 	q.backlog.totals.Bytes += bytes
 }
+
+// Children is what the jobs with a parent count for queue_depth_max, queue_bytes_max and queue_index_bytes_max.
+type Children struct{ Jobs, Bytes, Index int64 }
+
+// chargeJob adds a job to the counts of its queue and family, or with the sign -1 subtracts it.
+func (q *Queue) chargeJob(j *Job, sign int64) {
+	bytes, index := sign*j.Charge(), sign*IndexCharge(j.Details)
+	q.stats.Bytes += bytes
+	q.chargeIndex(index)
+	if j.Depth() == 0 {
+		return
+	}
+	for _, c := range [...]*Children{&q.stats.Children, &q.backlog.totals.Children} {
+		c.Jobs, c.Bytes, c.Index = c.Jobs+sign, c.Bytes+bytes, c.Index+index
+	}
+}

@@ -140,7 +140,7 @@ func (j *Job) Record() *rows.Record {
 		Progress: j.Progress(),
 	}}
 	r.SetStored(x.StoredRecord())
-	if j.state == Delayed {
+	if j.state == Delayed && !j.WaitsForRoom() {
 		r.ReadyAt, r.HasReadyAt = uint64(j.LastDueMs()), true
 	}
 	if j.state == Dead {

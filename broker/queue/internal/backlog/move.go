@@ -13,9 +13,8 @@ func (q *Queue) insert(j *Job) {
 	j.Queue, j.state = q, Storing
 	q.jobs.Load(j.ID, j)
 	q.stats.Jobs[Storing]++
-	q.stats.Bytes += j.Charge()
 	q.backlog.totals.Jobs[Storing]++
-	q.chargeIndex(IndexCharge(j.Details))
+	q.chargeJob(j, 1)
 	q.takeUniqueKey(j) // which a loaded dead letter or stub releases at once
 }
 
@@ -65,6 +64,7 @@ func (b *Backlog) Move(j *Job, to State) { b.move(j, to, j.Details) }
 
 // Return makes a job that was not completed ready, delayed until an instant, or dead.
 func (b *Backlog) Return(j *Job, to State, d *rows.Details, until clock.Instant) {
+	b.LeaveRoomLine(j)
 	if d.Attempts > j.Attempts {
 		j.Queue.stats.Failures++
 		if j.Queue.stats.Failures == failingAfter {
@@ -106,6 +106,9 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	if len(b.unsynced) > 0 {
 		b.trackSteering(j, to)
 	}
+	if b.room != nil {
+		b.trackRoom(j, to)
+	}
 	b.wheel.Remove(j)
 	switch j.state {
 	case Ready:
@@ -123,9 +126,8 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		delete(b.runs, j)
 	}
 	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)
-		q.stats.Bytes -= j.Charge()
 		q.stats.Removed++
-		q.chargeIndex(-IndexCharge(j.Details))
+		q.chargeJob(j, -1)
 	}
 	q.stats.Jobs[j.state]--
 	b.totals.Jobs[j.state]--
@@ -157,7 +159,9 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		if j.LifetimeMs > 0 {
 			j.At = min(j.At, j.Expiry)
 		}
-		b.wheel.Add(j)
+		if j.At != clock.Never { // otherwise it waits for room
+			b.wheel.Add(j)
+		}
 	case Reserved, Stub:
 		b.wheel.Add(j)
 		b.attach(j)

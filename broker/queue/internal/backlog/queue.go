@@ -26,8 +26,9 @@ func (c *Census) Blocked() uint64 { return c[Blocked] + c[Suspended] }
 // Stats are the counts of a queue.
 type Stats struct {
 	Jobs             Census
-	Bytes, DeadBytes int64  // of all jobs for queue_bytes_max, and of the dead letters among them
-	IndexBytes       int64  // of all jobs for queue_index_bytes_max
+	Bytes, DeadBytes int64 // of all jobs for queue_bytes_max, and of the dead letters among them
+	IndexBytes       int64 // of all jobs for queue_index_bytes_max
+	Children         Children
 	Sent, Removed    uint64 // jobs so far, for rates
 	Failures         uint64 // attempts that have failed since the last completion
 }
@@ -42,14 +43,15 @@ type Queue struct {
 	ready      Lane                       // of the jobs without files
 	withFiles  [domain.Payloads - 1]*Lane // by payload, from domain.LargeBody on
 	stats      Stats
-	attempted  uint64     // jobs that have used an attempt
-	gate       *gate      // nil while nothing can close it
-	chains     *chains    // nil until a job has a group or a unique key
-	limiters   *limiters  // nil without a pause or used tokens to remember
-	review     *review    // nil unless a changed policy is being applied
-	roomWatch  *roomWatch // nil unless a stream consumer waits for room
-	waiting    *waiting   // nil until a job is blocked or a slot is held
-	wokenRuns  *wokenRuns // nil until a woken job is delivered
+	attempted  uint64             // jobs that have used an attempt
+	gate       *gate              // nil while nothing can close it
+	chains     *chains            // nil until a job has a group or a unique key
+	limiters   *limiters          // nil without a pause or used tokens to remember
+	review     *review            // nil unless a changed policy is being applied
+	roomWatch  *roomWatch         // nil unless a stream consumer waits for room
+	waiting    *waiting           // nil until a job is blocked or a slot is held
+	wokenRuns  *wokenRuns         // nil until a woken job is delivered
+	roomLines  map[*RoomLine]bool // nil until a job waits for room
 	readied    bool
 	emptied    *list.Element // in Backlog.emptied, or nil
 }

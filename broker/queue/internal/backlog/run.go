@@ -5,6 +5,7 @@ type Run struct {
 	Sends    map[string]Send // by the name of an existing step, so at most queue_steps_max
 	Fatal    string          // the text of the latest rejection that a retry would get again
 	Stepping bool            // a step's function may have started; noted only for a job with a unique key
+	Shortage *Shortage       // the latest rejection for lack of room, unless that step has got room since
 
 	Occurrence uint64 // the id of the successor that a schedule has sent, or 0
 }

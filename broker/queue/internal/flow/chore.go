@@ -23,8 +23,8 @@ const (
 func (x *Index) choreOf(n *Node) (Chore, *Step) {
 	j := n.Job
 	switch {
-	case j == nil && len(n.steps) > 0:
-		return DeleteStep, n.steps[len(n.steps)-1]
+	case j == nil && n.StepCount() > 0:
+		return DeleteStep, n.newestStep()
 	case j == nil && n.hasOutcome && len(n.namedBy) == 0:
 		return DeleteOutcome, nil
 	case n.awaits() == "" || j.Erased():

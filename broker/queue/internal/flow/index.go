@@ -30,6 +30,7 @@ type Index struct {
 	chores btree.Map[uint64, *Node] // that had a chore when they last changed
 
 	steps, outcomes, bytes int64
+	storedBytes            int64 // of all values and results
 	waits                  waitCounts
 }
 
@@ -79,7 +80,7 @@ func (x *Index) find(path string, id uint64) *backlog.Job {
 
 // dropIfUnused undoes open.
 func (x *Index) dropIfUnused(n *Node) {
-	if len(n.steps)+len(n.namedBy) > 0 || n.hasOutcome || n.awaits() != "" || x.nodes[n.ID] != n {
+	if n.StepCount()+len(n.namedBy) > 0 || n.hasOutcome || n.awaits() != "" || x.nodes[n.ID] != n {
 		return
 	}
 	delete(x.nodes, n.ID)

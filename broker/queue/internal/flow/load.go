@@ -33,6 +33,7 @@ func (x *Index) LoadStep(row *rows.Step, now clock.Instant, wall time.Time) {
 	if row.DeadlineMs != 0 {
 		s.deadline = now.Add(max(min(time.UnixMilli(row.DeadlineMs).Sub(wall), time.Duration(row.TimeoutMs)*time.Millisecond), 0))
 	}
+	x.packIfFinished(s)
 	for _, n := range s.jobs {
 		x.review(n)
 	}
@@ -46,10 +47,14 @@ func (x *Index) put(row *rows.Step) *Step {
 	s := owner.Step(row.Name)
 	if s == nil {
 		s = &Step{Owner: owner, Name: strings.Clone(row.Name), ordinal: row.Ordinal, deadline: clock.Never}
-		at, _ := slices.BinarySearchFunc(owner.steps, s, func(a, b *Step) int { return cmp.Compare(a.ordinal, b.ordinal) })
-		owner.steps = slices.Insert(owner.steps, at, s)
+		owner.attach(s)
 	} else {
 		x.charge(s, -1)
+	}
+	if s.packed {
+		owner.detach(s)
+		s.packed = false
+		owner.attach(s)
 	}
 	if len(s.jobs) == 0 {
 		s.jobs = make([]*Node, len(row.Jobs))
@@ -83,11 +88,11 @@ func (x *Index) ForgetStep(ref rows.StepRef) {
 		return
 	}
 	s.deleted = true
-	s.Owner.steps = slices.DeleteFunc(s.Owner.steps, (*Step).Deleted)
+	s.Owner.detach(s)
 	x.charge(s, -1)
 	x.chargeOwner(s.Owner, -1)
 	for _, n := range s.jobs {
-		n.namedBy = slices.DeleteFunc(n.namedBy, (*Step).Deleted)
+		n.namedBy = slices.DeleteFunc(n.namedBy, func(other *Step) bool { return other == s })
 		x.review(n)
 	}
 	x.review(s.Owner)
@@ -104,6 +109,7 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 	if !n.hasOutcome {
 		x.outcomes++
 	}
+	x.storedBytes += int64(len(row.Result) - n.ResultBytes())
 	n.hasOutcome, n.resultBytes = true, uint32(len(row.Result))
 }
 
@@ -111,7 +117,8 @@ func (x *Index) putOutcome(n *Node, row *rows.Outcome) {
 func (x *Index) ForgetOutcome(id uint64) {
 	if n := x.nodes[id]; n != nil && n.hasOutcome {
 		x.outcomes--
-		n.hasOutcome = false
+		x.storedBytes -= int64(n.resultBytes)
+		n.hasOutcome, n.resultBytes = false, 0
 		x.update(n)
 	}
 }

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,8 +16,10 @@ type Node struct {
 	Job *backlog.Job // nil once its removal is durable
 
 	queue       *usage
-	steps       []*Step // in the order of creation
+	steps       []*Step // that are not packed, in the order of creation
+	packed      packedSteps
 	namedBy     []*Step
+	stepCount   uint32 // with the packed ones
 	resultBytes uint32
 	hasOutcome  bool               // that row is submitted
 	end         wire.QueueJobState // as its steps have counted it
@@ -35,23 +38,87 @@ func (n *Node) HasOutcome() bool { return n.hasOutcome }
 // ResultBytes returns the length of the result in that outcome.
 func (n *Node) ResultBytes() int { return int(n.resultBytes) }
 
-// Steps returns the job's steps in the order of their creation. n may be nil.
+// StepCount returns how many steps the job has. n may be nil.
+func (n *Node) StepCount() int {
+	if n == nil {
+		return 0
+	}
+	return int(n.stepCount)
+}
+
+// Steps returns the job's steps in the order of their creation, which unpacks the finished ones. n may be nil.
 func (n *Node) Steps() []*Step {
 	if n == nil {
 		return nil
 	}
-	return n.steps
+	all := append(make([]*Step, 0, n.stepCount), n.steps...)
+	for _, e := range n.packed.all() {
+		all = append(all, e.unpack(n))
+	}
+	slices.SortStableFunc(all, byCreation)
+	return all
+}
+
+func byCreation(a, b *Step) int { return cmp.Compare(a.ordinal, b.ordinal) }
+
+// newestStep returns the step that was created last, or nil. n may be nil.
+func (n *Node) newestStep() (newest *Step) {
+	if n == nil {
+		return nil
+	}
+	if len(n.steps) > 0 {
+		newest = n.steps[len(n.steps)-1]
+	}
+	if e := n.packed.last(); e != nil && (newest == nil || e.ordinal() > newest.ordinal) {
+		return e.unpack(n)
+	}
+	return newest
+}
+
+// attach adds a step that is not packed.
+func (n *Node) attach(s *Step) {
+	at, _ := slices.BinarySearchFunc(n.steps, s, byCreation)
+	n.steps = slices.Insert(n.steps, at, s)
+	n.stepCount++
+}
+
+// detach removes a step, packed or not.
+func (n *Node) detach(s *Step) {
+	if s.packed {
+		n.packed = n.packed.without(s.Name)
+	} else {
+		n.steps = slices.DeleteFunc(n.steps, func(other *Step) bool { return other == s })
+	}
+	if len(n.steps) == 0 {
+		n.steps = nil
+	}
+	n.stepCount--
+}
+
+// Descendants yields the unfinished jobs below this one. n may be nil.
+func (n *Node) Descendants(yield func(*backlog.Job)) {
+	if n == nil {
+		return
+	}
+	for _, s := range n.steps {
+		for _, child := range s.jobs {
+			if s.Children && child.Job != nil {
+				yield(child.Job)
+				child.Descendants(yield)
+			}
+		}
+	}
 }
 
 // Listed returns the job's steps in the order in which its handler got their results. A failure is stored late, so
 // it moves to its place. n may be nil.
 func (n *Node) Listed() []*Step {
-	placed := func(s *Step) bool { return s.placed }
-	if !slices.ContainsFunc(n.Steps(), placed) {
-		return n.Steps()
+	steps, placed := n.Steps(), func(s *Step) bool { return s.placed }
+	if !slices.ContainsFunc(steps, placed) {
+		return steps
 	}
-	listed := slices.DeleteFunc(slices.Clone(n.steps), placed)
-	for _, s := range n.steps {
+	listed := slices.DeleteFunc(slices.Clone(steps), placed)
+	for _, s := range steps {
 		if s.placed {
 			previous := slices.IndexFunc(listed, func(other *Step) bool { return other.Name == s.Links().Follows })
 			listed = slices.Insert(listed, previous+1, s)
@@ -97,12 +164,18 @@ func (n *Node) NamedBy() []*Step {
 	return n.namedBy
 }
 
-// Step returns the job's step with a name, or nil. n may be nil.
+// Step returns the job's step with a name, or nil. A finished one may be a new copy each time. n may be nil.
 func (n *Node) Step(name string) *Step {
-	for _, s := range slices.Backward(n.Steps()) { // a handler mostly asks for its latest
+	if n == nil {
+		return nil
+	}
+	for _, s := range slices.Backward(n.steps) { // a handler mostly asks for its latest
 		if s.Name == name {
 			return s
 		}
+	}
+	if _, e := n.packed.find(name); e != nil {
+		return e.unpack(n)
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package flow
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -24,7 +23,8 @@ type Step struct {
 	HasValue, Children, AllowFailure, Closed, TimedOut, Failed bool
 
 	signal, placed    bool
-	deleted           bool
+	deleted           bool            // see Publish; Deleted also knows about packed steps
+	packed            bool            // it is a copy of an entry in Node.packed
 	links             *rows.StepLinks // nil without any
 	ordinal           uint32
 	writes            int32 // of its row that are not durable yet
@@ -53,7 +53,7 @@ func (s *Step) Awaited() bool { return s.Owner.awaits() == s.Name }
 func (s *Step) Writing() bool { return s.writes > 0 }
 
 // Deleted reports whether the deletion of its row is submitted.
-func (s *Step) Deleted() bool { return s.deleted }
+func (s *Step) Deleted() bool { return s.Owner.Step(s.Name) == nil }
 
 // Broken reports whether a failed job keeps the step from being done. s may be nil.
 func (s *Step) Broken() bool { return s != nil && s.failed > 0 && !s.AllowFailure && !s.Closed }
@@ -81,17 +81,13 @@ func (s *Step) Links() *rows.StepLinks { return cmp.Or(s.links, noLinks) }
 var noLinks = &rows.StepLinks{}
 
 // Winner returns the step that ends this one's wait for one of several, or nil.
-func (s *Step) Winner() *Step {
-	names := s.Links().Any
-	if len(names) == 0 {
-		return nil
-	}
-	for _, other := range s.Owner.steps {
-		if _, named := slices.BinarySearch(names, other.Name); named && other.wins() {
-			return other
+func (s *Step) Winner() (oldest *Step) {
+	for _, name := range s.Links().Any {
+		if other := s.Owner.Step(name); other != nil && other.wins() && (oldest == nil || other.ordinal < oldest.ordinal) {
+			oldest = other
 		}
 	}
-	return nil
+	return oldest
 }
 
 // wins reports whether the step would end a wait for one of several. Its own deadline does not, because no timer

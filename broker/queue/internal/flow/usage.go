@@ -25,13 +25,16 @@ const FirstStepCharge = 2 * UnitCharge
 // Charge returns what a step with that name adds to the index without its jobs. n may be nil.
 func (n *Node) Charge(name string) int64 {
 	switch {
-	case len(n.Steps()) == 0:
+	case n.StepCount() == 0:
 		return FirstStepCharge + int64(len(name))
 	case n.Step(name) == nil:
 		return UnitCharge + int64(len(name))
 	}
 	return 0
 }
+
+// PackedCharge returns what a step counts instead once it is durably finished, if it names no job and no other step.
+func PackedCharge(name string) int64 { return 32 + int64(len(name))*9/8 }
 
 // LinksCharge returns what a step's links add to the index.
 func LinksCharge(l *rows.StepLinks) int64 {
@@ -57,6 +60,10 @@ func (n *Node) ValueBytes() (total int64) {
 // charge adds a step to the counts, or with the sign -1 subtracts it.
 func (x *Index) charge(s *Step, sign int64) {
 	bytes := sign * (int64(UnitCharge*(1+len(s.jobs))+len(s.Name)) + LinksCharge(s.Links()))
+	if s.packed {
+		bytes = sign * PackedCharge(s.Name)
+	}
+	x.storedBytes += sign * int64(s.ValueBytes)
 	x.steps += sign
 	x.bytes += bytes
 	s.Owner.queue.indexBytes += bytes
@@ -65,7 +72,7 @@ func (x *Index) charge(s *Step, sign int64) {
 
 // chargeOwner does that for a job before its first step, or after its last.
 func (x *Index) chargeOwner(n *Node, sign int64) {
-	if len(n.steps) == 0 {
+	if n.StepCount() == 0 {
 		x.bytes += sign * UnitCharge
 		n.queue.indexBytes += sign * UnitCharge
 	}
@@ -73,6 +80,9 @@ func (x *Index) chargeOwner(n *Node, sign int64) {
 
 // Bytes returns what all steps count for queue_index_bytes_max.
 func (x *Index) Bytes() int64 { return x.bytes }
+
+// StoredBytes returns the length of all values and results.
+func (x *Index) StoredBytes() int64 { return x.storedBytes }
 
 // IndexBytesOf returns a queue's part of Bytes, and ValueBytesOf what its steps count for queue_bytes_max.
 func (x *Index) IndexBytesOf(path string) int64 { return x.usageOf(path).indexBytes }

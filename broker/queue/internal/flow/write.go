@@ -91,8 +91,8 @@ func (x *Index) rowOf(j *backlog.Job, name string) rows.Step {
 	row := rows.Step{
 		StepRef: rows.StepRef{Path: j.Queue.Route.Path(), ID: j.ID, Name: name}, CreatedMs: x.clock().Wall().UnixMilli(),
 	}
-	if steps := n.Steps(); len(steps) > 0 {
-		row.Ordinal = steps[len(steps)-1].ordinal + 1
+	if newest := n.newestStep(); newest != nil {
+		row.Ordinal = newest.ordinal + 1
 	}
 	return row
 }
@@ -113,6 +113,7 @@ func (x *Index) Publish(steps ...*Step) {
 	for _, s := range steps {
 		s.writes--
 		if !s.deleted {
+			x.packIfFinished(s)
 			x.review(s.Owner)
 		}
 	}

@@ -13,6 +13,7 @@
 package history
 
 import (
+	"container/heap"
 	"context"
 	"math"
 	"unicode/utf8"
@@ -30,9 +31,12 @@ type Index struct {
 	count, bytes int64
 	earliestMs   uint64                   // none expires before
 	byPath       map[string]*queueRecords // which can outlast their queue
+	byCount      largestFirst
 }
 
 type queueRecords struct {
+	path     string
+	position int // in Index.byCount
 	count    int64
 	lowestID uint64  // none has a lower one, apart from those that a search has found
 	search   *search // nil unless records are being evicted
@@ -60,11 +64,13 @@ func (x *Index) Count(path string) uint64 {
 // Add counts a record.
 func (x *Index) Add(path string, id, expiryMs uint64) {
 	if x.byPath[path] == nil {
-		x.byPath[path] = &queueRecords{lowestID: id}
+		x.byPath[path] = &queueRecords{path: path, lowestID: id}
+		heap.Push(&x.byCount, x.byPath[path])
 		x.bytes += charge(path)
 	}
 	own := x.byPath[path]
 	own.count, own.lowestID = own.count+1, min(own.lowestID, id)
+	heap.Fix(&x.byCount, own.position)
 	x.count, x.earliestMs = x.count+1, min(x.earliestMs, expiryMs)
 }
 
@@ -76,20 +82,12 @@ func (x *Index) Drop(path string) {
 	}
 	x.count--
 	own.count--
+	heap.Fix(&x.byCount, own.position)
 	if own.count == 0 {
+		heap.Remove(&x.byCount, own.position)
 		delete(x.byPath, path)
 		x.bytes -= charge(path)
 	}
-}
-
-// largest returns the queue with the most records. There must be a record.
-func (x *Index) largest() (path string, most *queueRecords) {
-	for name, own := range x.byPath {
-		if most == nil || own.count > most.count || own.count == most.count && name < path {
-			path, most = name, own
-		}
-	}
-	return path, most
 }
 
 // Reader reads a family's records from the store.

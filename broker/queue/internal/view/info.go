@@ -33,6 +33,9 @@ func Info(f *state.Family, path string, wants func(wire.Capabilities) bool) *wir
 	addEndings(reply, f, path)
 	addStopped(reply, q)
 	reply.Suspended, reply.HasSuspended = n[backlog.Suspended], n[backlog.Suspended] > 0
+	if w := q.RoomWait(); w.Jobs > 0 {
+		reply.WaitingForRoom, reply.RoomCause, reply.HasWaitingForRoom, reply.HasRoomCause = w.Jobs, w.Cause, true, true
+	}
 	fieldset.RestrictQueueInfoReply(reply, wants)
 	return reply
 }

@@ -33,11 +33,15 @@ var stallReasons = [stallCauses]string{
 	wire.QueueStallCauseGroupRate:    "their group is at its rate limit",
 	wire.QueueStallCausePriority:     "jobs with a higher priority go first",
 	wire.QueueStallCauseBacklog:      "the workers are busy with other jobs",
+	causeRoom:                        "there is no room for their next step",
 }
 
 // DescribeStall says how long jobs have waited and why, as in "waited for 5m0s: the queue is paused".
 func DescribeStall(s wire.QueueStall) string {
 	reason := strings.Replace(stallReasons[s.Cause], "%s", strconv.FormatUint(s.HeldBy, 10), 1)
+	if s.Cause == causeRoom {
+		reason += " (" + s.Key + ")"
+	}
 	return fmt.Sprintf("waited for %v: %s", domain.Ms(int64(s.Waited)).Round(time.Second), reason)
 }
 
@@ -80,7 +84,7 @@ func describeStalls(item *adminapi.Queue, f *state.Family, q *backlog.Queue) (wa
 	var sentences []string
 	for s := range x.combined().all {
 		if item.Stall == "" {
-			item.Stall = s.Cause.String()
+			item.Stall = CauseName(s.Cause)
 		}
 		sentences = append(sentences, "Jobs have "+DescribeStall(s)+suspensionNote(q, s)+".")
 	}
@@ -106,7 +110,7 @@ type Stalled struct {
 // StalledQueues returns an entry for each cause in each family, in ascending order of the families.
 func (v *View[F]) StalledQueues() (all []Stalled) {
 	mayStall := func(t *backlog.Totals) bool {
-		return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked]+t.Jobs[backlog.Reserved]+t.Jobs[backlog.Stub] > 0
+		return t.Jobs[backlog.Ready]+t.Jobs[backlog.Blocked]+t.Jobs[backlog.Reserved]+t.Jobs[backlog.Stub]+t.WaitingForRoom > 0
 	}
 	for _, f := range v.familiesWhere(mayStall) {
 		var byCause [stallCauses]Stalled
@@ -138,6 +142,6 @@ func (v *View[F]) sampleStalls() {
 		queues[found.Stall.Cause] += found.Queues
 	}
 	for cause, n := range queues {
-		v.metrics.Stalled.WithLabelValues(wire.QueueStallCause(cause).String()).Set(float64(n))
+		v.metrics.Stalled.WithLabelValues(CauseName(wire.QueueStallCause(cause))).Set(float64(n))
 	}
 }

@@ -13,8 +13,20 @@ import (
 // This file finds out why jobs have waited for queue_stall_ms. It runs on request, and looks
 // only at the oldest jobs of a queue, so it costs deliveries nothing.
 
-// stallCauses is the number of causes, of which a lower one is the more important.
-const stallCauses = int(wire.QueueStallCauseBacklog) + 1
+// causeRoom is that of jobs which wait for room. Released clients reject a new value in the enumeration of INFO, so that
+// has fields of its own for them.
+const causeRoom = wire.QueueStallCauseBacklog + 1
+
+// stallCauses is the number of causes. causeRoom is the most important, and of the others a lower one.
+const stallCauses = int(causeRoom) + 1
+
+// CauseName returns the name of a cause in the admin API and the metrics.
+func CauseName(cause wire.QueueStallCause) string {
+	if cause == causeRoom {
+		return "room"
+	}
+	return cause.String()
+}
 
 // groupsExamined limits the held groups that one diagnosis looks at.
 const groupsExamined = 16
@@ -30,8 +42,8 @@ func (s *stalls) note(x wire.QueueStall) {
 
 // all yields the stalls, the most important first.
 func (s *stalls) all(yield func(wire.QueueStall) bool) {
-	for _, x := range s {
-		if x.Waited > 0 && !yield(x) {
+	for i := range s {
+		if x := s[(int(causeRoom)+i)%stallCauses]; x.Waited > 0 && !yield(x) {
 			return
 		}
 	}
@@ -199,6 +211,9 @@ func (x *diagnosis) combined() *stalls {
 	}
 	if count, slot := x.queue.HeldSlots(); count > 0 && x.heldMs(slot) >= x.stallMs {
 		all.note(wire.QueueStall{Cause: slotCause(slot.Job), Waited: x.heldMs(slot), HeldBy: slot.Job.ID})
+	}
+	if w := x.queue.RoomWait(); w.Jobs > 0 && x.since(w.SinceMs) >= x.stallMs {
+		all.note(wire.QueueStall{Cause: causeRoom, Waited: x.since(w.SinceMs), Key: w.Cause})
 	}
 	return &all
 }

@@ -37,9 +37,10 @@ func (v *View[F]) Usage(number uint32, use domain.Use) {
 		use(name, used, limit)
 	}
 	var index int64
+	var room state.IndexRoom
 	v.look(number, func(f *state.Family) {
 		use("queues_per_family_max", int64(f.Jobs.Queues().Len()), v.families.Limits.QueuesPerFamilyMax)
-		index = f.IndexBytes()
+		index, room = f.IndexBytes(), f.IndexRoom()
 		ordinary, long := f.Idempotency.Counts()
 		use("queue_keys_max", ordinary, v.families.Limits.QueueKeysMax)
 		use("queue_long_keys_max", long, v.families.Limits.QueueLongKeysMax)
@@ -50,14 +51,18 @@ func (v *View[F]) Usage(number uint32, use domain.Use) {
 		f.Registrations.Usage(use)
 	})
 	var depth, bytes int64
+	indexLimit := max(index+room.Free, 1) // of the budget, that is what this family can get
 	v.visitQueues(number, func(f *state.Family, q *backlog.Queue) (workers int) {
 		depth, bytes = max(depth, q.Depth()), max(bytes, f.BytesOf(q))
-		if f.CrowdsOut(q.Route.Path(), bounds.QueueOverhead) { // which covers any one job
-			index = max(index, v.families.Limits.QueueIndexBytesMax)
+		if f.CrowdsOut(q.Route.Path(), bounds.QueueOverhead, room.Free) { // which covers any one job
+			index = max(index, indexLimit)
 		}
 		return 0
 	})
-	useBytes("queue_index_bytes_max", index, v.families.Limits.QueueIndexBytesMax)
+	if room.Limit == "" { // the family has had no request
+		room.Limit, indexLimit = state.FamilyIndexLimit, v.families.Limits.QueueIndexBytesMax
+	}
+	useBytes(room.Limit, index, indexLimit)
 	use("queue_depth_max", depth, v.families.Limits.QueueDepthMax)
 	useBytes("queue_bytes_max", bytes, v.families.Limits.QueueBytesMax)
 }

@@ -21,11 +21,12 @@ type Family interface {
 type View[F Family] struct {
 	families *domain.Durable[F]
 	metrics  *metrics.Queue
+	budget   *state.Budget
 }
 
 // New returns the view of a domain's families.
-func New[F Family](families *domain.Durable[F], m *metrics.Queue) *View[F] {
-	return &View[F]{families: families, metrics: m}
+func New[F Family](families *domain.Durable[F], m *metrics.Queue, budget *state.Budget) *View[F] {
+	return &View[F]{families: families, metrics: m, budget: budget}
 }
 
 // look calls visit under the lock of a family, if that exists.

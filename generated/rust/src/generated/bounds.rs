@@ -758,6 +758,18 @@ pub const QUEUE_WOKEN_RUN_MAX: u64 = 3;
 /// Bytes incl. overhead, per family.
 pub const QUEUE_INDEX_BYTES_MAX: u64 = 1879048192;
 
+/// Bytes incl. overhead, 0 for no limit, per broker.
+pub const QUEUE_INDEX_TOTAL_BYTES_MAX: u64 = 0;
+
+/// Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family.
+pub const QUEUE_FLOW_EXCESS_BYTES_MAX: u64 = 0;
+
+/// Flows that continue beyond the excess, per family.
+pub const QUEUE_FINISHING_FLOWS_MAX: u64 = 16;
+
+/// Bytes that those flows add to the index, and as many of values and children, per family.
+pub const QUEUE_FINISHING_BYTES_MAX: u64 = 16777216;
+
 /// Bytes, per accounting.
 pub const QUEUE_OVERHEAD: u64 = 4096;
 

@@ -660,6 +660,8 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("ending_gap_at", r.ending_gap_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
         ("ending_gap_cause", r.ending_gap_cause.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("suspended", r.suspended.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("waiting_for_room", r.waiting_for_room.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("room_cause", r.room_cause.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 

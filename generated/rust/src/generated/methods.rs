@@ -791,6 +791,11 @@ pub struct QueueInfo {
     pub ending_gap_cause: Option<String>,
     /// How many of the blocked jobs wait for a step, if any. The broker may leave it unset.
     pub suspended: Option<u64>,
+    /// How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it
+    /// unset.
+    pub waiting_for_room: Option<u64>,
+    /// The limit for which they have waited longest. The broker may leave it unset.
+    pub room_cause: Option<String>,
 }
 
 pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
@@ -825,6 +830,8 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         ending_gap_at: r.ending_gap_at.map(|one| crate::core::method::decode_instant(one)),
         ending_gap_cause: r.ending_gap_cause,
         suspended: r.suspended,
+        waiting_for_room: r.waiting_for_room,
+        room_cause: r.room_cause,
     }
 }
 

@@ -3008,6 +3008,10 @@ pub struct QueueInfoReply {
     pub ending_gap_cause: Option<String>,
     /// How many of the blocked jobs wait for a step, if any.
     pub suspended: Option<u64>,
+    /// How many of the delayed jobs wait until there is room for their next step, if any.
+    pub waiting_for_room: Option<u64>,
+    /// The limit for which they have waited longest; at most queue_reason_bytes_max bytes.
+    pub room_cause: Option<String>,
     pub _extensible: (),
 }
 
@@ -3035,113 +3039,125 @@ impl Record for QueueInfoReply {
         if let Some(v) = &self.held_for {
             w.field("held_for", "").u64(*v);
         }
-        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.oldest.is_some());
         }
         if let Some(v) = &self.oldest {
             w.field("oldest", "").u64(*v);
         }
-        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.ready_stall.is_some());
         }
         if let Some(v) = &self.ready_stall {
             v.write(w);
         }
-        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.blocked_stall.is_some());
         }
         if let Some(v) = &self.blocked_stall {
             v.write(w);
         }
-        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.held_slots.is_some());
         }
         if let Some(v) = &self.held_slots {
             w.field("held_slots", "").u64(*v);
         }
-        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.held_slot.is_some());
         }
         if let Some(v) = &self.held_slot {
             v.write(w);
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "").u32(*v);
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "").u64(*v);
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
-        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.paused_until.is_some());
         }
         if let Some(v) = &self.paused_until {
             w.field("paused_until", "").u64(*v);
         }
-        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.paused_groups.is_some());
         }
         if let Some(v) = &self.paused_groups {
             w.field("paused_groups", "").u64(*v);
         }
-        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.dead_held_groups.is_some());
         }
         if let Some(v) = &self.dead_held_groups {
             w.field("dead_held_groups", "").u64(*v);
         }
-        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.rate_limited_groups.is_some());
         }
         if let Some(v) = &self.rate_limited_groups {
             w.field("rate_limited_groups", "").u64(*v);
         }
-        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.pending_endings.is_some());
         }
         if let Some(v) = &self.pending_endings {
             w.field("pending_endings", "").u64(*v);
         }
-        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.ending_gaps.is_some());
         }
         if let Some(v) = &self.ending_gaps {
             w.field("ending_gaps", "").u64(*v);
         }
-        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.ending_gap_at.is_some());
         }
         if let Some(v) = &self.ending_gap_at {
             w.field("ending_gap_at", "").u64(*v);
         }
-        if self.ending_gap_cause.is_some() || self.suspended.is_some() {
+        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.ending_gap_cause.is_some());
         }
         if let Some(v) = &self.ending_gap_cause {
             w.field("ending_gap_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.suspended.is_some() {
+        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
             w.flag(self.suspended.is_some());
         }
         if let Some(v) = &self.suspended {
             w.field("suspended", "").u64(*v);
+        }
+        if self.waiting_for_room.is_some() || self.room_cause.is_some() {
+            w.flag(self.waiting_for_room.is_some());
+        }
+        if let Some(v) = &self.waiting_for_room {
+            w.field("waiting_for_room", "").u64(*v);
+        }
+        if self.room_cause.is_some() {
+            w.flag(self.room_cause.is_some());
+        }
+        if let Some(v) = &self.room_cause {
+            w.field("room_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
     }
 
@@ -3177,7 +3193,9 @@ impl Record for QueueInfoReply {
         let ending_gap_at = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let ending_gap_cause = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let suspended = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, _extensible: () })
+        let waiting_for_room = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let room_cause = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, _extensible: () })
     }
 }
 

@@ -759,6 +759,18 @@ export const queueWokenRunMax = 3;
 /** Bytes incl. overhead, per family. */
 export const queueIndexBytesMax = 1879048192;
 
+/** Bytes incl. overhead, 0 for no limit, per broker. */
+export const queueIndexTotalBytesMax = 0;
+
+/** Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family. */
+export const queueFlowExcessBytesMax = 0;
+
+/** Flows that continue beyond the excess, per family. */
+export const queueFinishingFlowsMax = 16;
+
+/** Bytes that those flows add to the index, and as many of values and children, per family. */
+export const queueFinishingBytesMax = 16777216;
+
 /** Bytes, per accounting. */
 export const queueOverhead = 4096;
 

@@ -375,6 +375,8 @@ function showQueueInfo(r: QueueInfo): unknown {
     ending_gap_at: r.endingGapAt === undefined ? null : String(r.endingGapAt.getTime()),
     ending_gap_cause: r.endingGapCause === undefined ? null : String(r.endingGapCause),
     suspended: r.suspended === undefined ? null : String(r.suspended),
+    waiting_for_room: r.waitingForRoom === undefined ? null : String(r.waitingForRoom),
+    room_cause: r.roomCause === undefined ? null : String(r.roomCause),
   };
 }
 

@@ -2775,6 +2775,10 @@ export interface QueueInfoReply {
   readonly endingGapCause?: string | undefined;
   /** How many of the blocked jobs wait for a step, if any. */
   readonly suspended?: bigint | undefined;
+  /** How many of the delayed jobs wait until there is room for their next step, if any. */
+  readonly waitingForRoom?: bigint | undefined;
+  /** The limit for which they have waited longest; at most queue_reason_bytes_max bytes. */
+  readonly roomCause?: string | undefined;
 }
 
 function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
@@ -2797,94 +2801,104 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   if (w.flag(v.heldFor)) {
     w.field('held_for').u64(v.heldFor);
   }
-  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.oldest)) {
       w.field('oldest').u64(v.oldest);
     }
   }
-  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.readyStall)) {
       writeQueueStall(w, v.readyStall);
     }
   }
-  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.blockedStall)) {
       writeQueueStall(w, v.blockedStall);
     }
   }
-  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.heldSlots)) {
       w.field('held_slots').u64(v.heldSlots);
     }
   }
-  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.heldSlot)) {
       writeQueueHeldSlot(w, v.heldSlot);
     }
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate').u32(v.groupRate);
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period').u64(v.groupRatePeriod);
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
     }
   }
-  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.pausedUntil)) {
       w.field('paused_until').u64(v.pausedUntil);
     }
   }
-  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.pausedGroups)) {
       w.field('paused_groups').u64(v.pausedGroups);
     }
   }
-  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.deadHeldGroups)) {
       w.field('dead_held_groups').u64(v.deadHeldGroups);
     }
   }
-  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.rateLimitedGroups)) {
       w.field('rate_limited_groups').u64(v.rateLimitedGroups);
     }
   }
-  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.pendingEndings)) {
       w.field('pending_endings').u64(v.pendingEndings);
     }
   }
-  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.endingGaps)) {
       w.field('ending_gaps').u64(v.endingGaps);
     }
   }
-  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.endingGapAt)) {
       w.field('ending_gap_at').u64(v.endingGapAt);
     }
   }
-  if (v.endingGapCause !== undefined || v.suspended !== undefined) {
+  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.endingGapCause)) {
       w.field('ending_gap_cause', 'queue_reason_bytes_max').text(v.endingGapCause, queueReasonBytesMax);
     }
   }
-  if (v.suspended !== undefined) {
+  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
     if (w.flag(v.suspended)) {
       w.field('suspended').u64(v.suspended);
+    }
+  }
+  if (v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+    if (w.flag(v.waitingForRoom)) {
+      w.field('waiting_for_room').u64(v.waitingForRoom);
+    }
+  }
+  if (v.roomCause !== undefined) {
+    if (w.flag(v.roomCause)) {
+      w.field('room_cause', 'queue_reason_bytes_max').text(v.roomCause, queueReasonBytesMax);
     }
   }
 }
@@ -2921,7 +2935,9 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $endingGapAt = r.more && r.bool() ? r.u64() : undefined;
   const $endingGapCause = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $suspended = r.more && r.bool() ? r.u64() : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended };
+  const $waitingForRoom = r.more && r.bool() ? r.u64() : undefined;
+  const $roomCause = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause };
 }
 
 /**

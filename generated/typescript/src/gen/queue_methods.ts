@@ -581,6 +581,12 @@ export interface QueueInfo {
   readonly endingGapCause: string | undefined;
   /** How many of the blocked jobs wait for a step, if any. The broker may leave it unset. */
   readonly suspended: bigint | undefined;
+  /**
+   * How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset.
+   */
+  readonly waitingForRoom: bigint | undefined;
+  /** The limit for which they have waited longest. The broker may leave it unset. */
+  readonly roomCause: string | undefined;
 }
 
 /** @internal */
@@ -616,6 +622,8 @@ export function decodeQueueInfo($engine: Engine, $r: Wire_QueueInfoReply): Queue
     endingGapAt: $r.endingGapAt === undefined ? undefined : decodeInstant($r.endingGapAt),
     endingGapCause: $r.endingGapCause,
     suspended: $r.suspended,
+    waitingForRoom: $r.waitingForRoom,
+    roomCause: $r.roomCause,
   });
 }
 

@@ -772,6 +772,18 @@ internal static class Bounds
     /// <summary>Bytes incl. overhead, per family.</summary>
     public const int QueueIndexBytesMax = 1879048192;
 
+    /// <summary>Bytes incl. overhead, 0 for no limit, per broker.</summary>
+    public const int QueueIndexTotalBytesMax = 0;
+
+    /// <summary>Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family.</summary>
+    public const int QueueFlowExcessBytesMax = 0;
+
+    /// <summary>Flows that continue beyond the excess, per family.</summary>
+    public const int QueueFinishingFlowsMax = 16;
+
+    /// <summary>Bytes that those flows add to the index, and as many of values and children, per family.</summary>
+    public const int QueueFinishingBytesMax = 16777216;
+
     /// <summary>Bytes, per accounting.</summary>
     public const int QueueOverhead = 4096;
 

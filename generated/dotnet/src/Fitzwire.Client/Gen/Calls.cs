@@ -431,6 +431,8 @@ public static partial class Methods
         ["ending_gap_at"] = r.EndingGapAt is { } _someEndingGapAt ? ShowValue(_someEndingGapAt) : null,
         ["ending_gap_cause"] = r.EndingGapCause is { } _someEndingGapCause ? ShowValue(_someEndingGapCause) : null,
         ["suspended"] = r.Suspended is { } _someSuspended ? ShowValue(_someSuspended) : null,
+        ["waiting_for_room"] = r.WaitingForRoom is { } _someWaitingForRoom ? ShowValue(_someWaitingForRoom) : null,
+        ["room_cause"] = r.RoomCause is { } _someRoomCause ? ShowValue(_someRoomCause) : null,
     };
 
     private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()

@@ -3658,6 +3658,12 @@ internal sealed record QueueInfoReply
 
     /// <summary>How many of the blocked jobs wait for a step, if any.</summary>
     public ulong? Suspended { get; init; }
+
+    /// <summary>How many of the delayed jobs wait until there is room for their next step, if any.</summary>
+    public ulong? WaitingForRoom { get; init; }
+
+    /// <summary>The limit for which they have waited longest; at most queue_reason_bytes_max bytes.</summary>
+    public string? RoomCause { get; init; }
 }
 
 internal static partial class Codecs
@@ -3689,95 +3695,105 @@ internal static partial class Codecs
         {
             w.Field("held_for", "").U64(_heldFor);
         }
-        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.Oldest is not null);
+        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Oldest is not null);
         if (v.Oldest is { } _oldest)
         {
             w.Field("oldest", "").U64(_oldest);
         }
-        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.ReadyStall is not null);
+        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.ReadyStall is not null);
         if (v.ReadyStall is { } _readyStall)
         {
             WriteQueueStall(w, _readyStall);
         }
-        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.BlockedStall is not null);
+        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.BlockedStall is not null);
         if (v.BlockedStall is { } _blockedStall)
         {
             WriteQueueStall(w, _blockedStall);
         }
-        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.HeldSlots is not null);
+        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HeldSlots is not null);
         if (v.HeldSlots is { } _heldSlots)
         {
             w.Field("held_slots", "").U64(_heldSlots);
         }
-        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.HeldSlot is not null);
+        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HeldSlot is not null);
         if (v.HeldSlot is { } _heldSlot)
         {
             WriteQueueHeldSlot(w, _heldSlot);
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "").U32(_groupRate);
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "").U64(_groupRatePeriod);
         }
-        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
         }
-        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.PausedUntil is not null);
+        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PausedUntil is not null);
         if (v.PausedUntil is { } _pausedUntil)
         {
             w.Field("paused_until", "").U64(_pausedUntil);
         }
-        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.PausedGroups is not null);
+        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PausedGroups is not null);
         if (v.PausedGroups is { } _pausedGroups)
         {
             w.Field("paused_groups", "").U64(_pausedGroups);
         }
-        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.DeadHeldGroups is not null);
+        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.DeadHeldGroups is not null);
         if (v.DeadHeldGroups is { } _deadHeldGroups)
         {
             w.Field("dead_held_groups", "").U64(_deadHeldGroups);
         }
-        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.RateLimitedGroups is not null);
+        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.RateLimitedGroups is not null);
         if (v.RateLimitedGroups is { } _rateLimitedGroups)
         {
             w.Field("rate_limited_groups", "").U64(_rateLimitedGroups);
         }
-        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.PendingEndings is not null);
+        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PendingEndings is not null);
         if (v.PendingEndings is { } _pendingEndings)
         {
             w.Field("pending_endings", "").U64(_pendingEndings);
         }
-        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.EndingGaps is not null);
+        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGaps is not null);
         if (v.EndingGaps is { } _endingGaps)
         {
             w.Field("ending_gaps", "").U64(_endingGaps);
         }
-        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.EndingGapAt is not null);
+        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGapAt is not null);
         if (v.EndingGapAt is { } _endingGapAt)
         {
             w.Field("ending_gap_at", "").U64(_endingGapAt);
         }
-        if (v.EndingGapCause is not null || v.Suspended is not null) w.Flag(v.EndingGapCause is not null);
+        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGapCause is not null);
         if (v.EndingGapCause is { } _endingGapCause)
         {
             w.Field("ending_gap_cause", "queue_reason_bytes_max").Text(_endingGapCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.Suspended is not null) w.Flag(v.Suspended is not null);
+        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Suspended is not null);
         if (v.Suspended is { } _suspended)
         {
             w.Field("suspended", "").U64(_suspended);
+        }
+        if (v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.WaitingForRoom is not null);
+        if (v.WaitingForRoom is { } _waitingForRoom)
+        {
+            w.Field("waiting_for_room", "").U64(_waitingForRoom);
+        }
+        if (v.RoomCause is not null) w.Flag(v.RoomCause is not null);
+        if (v.RoomCause is { } _roomCause)
+        {
+            w.Field("room_cause", "queue_reason_bytes_max").Text(_roomCause, Bounds.QueueReasonBytesMax);
         }
     }
 
@@ -3814,7 +3830,9 @@ internal static partial class Codecs
         ulong? _endingGapAt = r.More && r.Flag() ? r.U64() : null;
         string? _endingGapCause = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
         ulong? _suspended = r.More && r.Flag() ? r.U64() : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended };
+        ulong? _waitingForRoom = r.More && r.Flag() ? r.U64() : null;
+        string? _roomCause = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause };
     }
 }
 

@@ -763,6 +763,18 @@ QUEUE_WOKEN_RUN_MAX: Final = 3
 QUEUE_INDEX_BYTES_MAX: Final = 1879048192
 """Bytes incl. overhead, per family."""
 
+QUEUE_INDEX_TOTAL_BYTES_MAX: Final = 0
+"""Bytes incl. overhead, 0 for no limit, per broker."""
+
+QUEUE_FLOW_EXCESS_BYTES_MAX: Final = 0
+"""Bytes beyond queue_index_bytes_max, 0 for a quarter of it, per started flows of a family."""
+
+QUEUE_FINISHING_FLOWS_MAX: Final = 16
+"""Flows that continue beyond the excess, per family."""
+
+QUEUE_FINISHING_BYTES_MAX: Final = 16777216
+"""Bytes that those flows add to the index, and as many of values and children, per family."""
+
 QUEUE_OVERHEAD: Final = 4096
 """Bytes, per accounting."""
 

@@ -212,6 +212,8 @@ def show_queue_info(r: QueueInfo) -> Any:
         "ending_gap_at": None if r.ending_gap_at is None else str(_encode_instant("ending_gap_at", r.ending_gap_at)),
         "ending_gap_cause": None if r.ending_gap_cause is None else r.ending_gap_cause,
         "suspended": None if r.suspended is None else str(r.suspended),
+        "waiting_for_room": None if r.waiting_for_room is None else str(r.waiting_for_room),
+        "room_cause": None if r.room_cause is None else r.room_cause,
     }
 
 

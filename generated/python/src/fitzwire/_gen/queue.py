@@ -2930,6 +2930,10 @@ class QueueInfoReply:
     """Why it last happened; at most queue_reason_bytes_max bytes."""
     suspended: int | None = None
     """How many of the blocked jobs wait for a step, if any."""
+    waiting_for_room: int | None = None
+    """How many of the delayed jobs wait until there is room for their next step, if any."""
+    room_cause: str | None = None
+    """The limit for which they have waited longest; at most queue_reason_bytes_max bytes."""
 
 
 def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
@@ -2955,91 +2959,101 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     if v.oldest is not None:
         w.flag(True)
         w.field("oldest", "").u64(v.oldest)
-    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.ready_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.ready_stall)
-    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.blocked_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.blocked_stall)
-    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.held_slots is not None:
         w.flag(True)
         w.field("held_slots", "").u64(v.held_slots)
-    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.held_slot is not None:
         w.flag(True)
         write_queue_held_slot(w, v.held_slot)
-    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "").u32(v.group_rate)
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "").u64(v.group_rate_period)
-    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
-    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.paused_until is not None:
         w.flag(True)
         w.field("paused_until", "").u64(v.paused_until)
-    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.paused_groups is not None:
         w.flag(True)
         w.field("paused_groups", "").u64(v.paused_groups)
-    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.dead_held_groups is not None:
         w.flag(True)
         w.field("dead_held_groups", "").u64(v.dead_held_groups)
-    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.rate_limited_groups is not None:
         w.flag(True)
         w.field("rate_limited_groups", "").u64(v.rate_limited_groups)
-    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.pending_endings is not None:
         w.flag(True)
         w.field("pending_endings", "").u64(v.pending_endings)
-    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.ending_gaps is not None:
         w.flag(True)
         w.field("ending_gaps", "").u64(v.ending_gaps)
-    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.ending_gap_at is not None:
         w.flag(True)
         w.field("ending_gap_at", "").u64(v.ending_gap_at)
-    elif v.ending_gap_cause is not None or v.suspended is not None:
+    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.ending_gap_cause is not None:
         w.flag(True)
         w.field("ending_gap_cause", "queue_reason_bytes_max").text(v.ending_gap_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.suspended is not None:
+    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
         w.flag(False)
     if v.suspended is not None:
         w.flag(True)
         w.field("suspended", "").u64(v.suspended)
+    elif v.waiting_for_room is not None or v.room_cause is not None:
+        w.flag(False)
+    if v.waiting_for_room is not None:
+        w.flag(True)
+        w.field("waiting_for_room", "").u64(v.waiting_for_room)
+    elif v.room_cause is not None:
+        w.flag(False)
+    if v.room_cause is not None:
+        w.flag(True)
+        w.field("room_cause", "queue_reason_bytes_max").text(v.room_cause, QUEUE_REASON_BYTES_MAX)
 
 
 def read_queue_info_reply(r: Reader) -> QueueInfoReply:
@@ -3074,6 +3088,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _ending_gap_at = r.u64() if r.more and r.flag() else None
     _ending_gap_cause = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     _suspended = r.u64() if r.more and r.flag() else None
+    _waiting_for_room = r.u64() if r.more and r.flag() else None
+    _room_cause = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     return QueueInfoReply(
         ready=_ready,
         delayed=_delayed,
@@ -3105,6 +3121,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         ending_gap_at=_ending_gap_at,
         ending_gap_cause=_ending_gap_cause,
         suspended=_suspended,
+        waiting_for_room=_waiting_for_room,
+        room_cause=_room_cause,
     )
 
 

@@ -650,6 +650,10 @@ class QueueInfo:
     """Why it last happened. The broker may leave it unset."""
     suspended: int | None
     """How many of the blocked jobs wait for a step, if any. The broker may leave it unset."""
+    waiting_for_room: int | None
+    """How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset."""
+    room_cause: str | None
+    """The limit for which they have waited longest. The broker may leave it unset."""
 
 
 def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
@@ -684,6 +688,8 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         ending_gap_at=None if r.ending_gap_at is None else _decode_instant(r.ending_gap_at),
         ending_gap_cause=r.ending_gap_cause,
         suspended=r.suspended,
+        waiting_for_room=r.waiting_for_room,
+        room_cause=r.room_cause,
     )
 
 

@@ -1094,6 +1094,14 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	if r.Suspended != nil {
 		out["suspended"] = fmt.Sprint((*r.Suspended))
 	}
+	out["waiting_for_room"] = nil
+	if r.WaitingForRoom != nil {
+		out["waiting_for_room"] = fmt.Sprint((*r.WaitingForRoom))
+	}
+	out["room_cause"] = nil
+	if r.RoomCause != nil {
+		out["room_cause"] = (*r.RoomCause)
+	}
 	return out
 }
 
