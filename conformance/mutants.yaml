@@ -5727,6 +5727,30 @@
     put: |-
       case s == nil || s.Broken() && !fault("flow.broken-step-waits")
 
+- id: flow.new-flows-take-the-room
+  side: broker
+  breaks: [Q-146]
+  what: lets new flows start in a full queue
+  killed_by: [FLOW-ROOM]
+  edits:
+  - file: broker/queue/steproom.go
+    find: |-
+      return full && g.held
+    put: |-
+      return full && !fault("flow.new-flows-take-the-room") && g.held
+
+- id: flow.no-room-uses-attempt
+  side: broker
+  breaks: [Q-147]
+  what: fails the attempt of a job that got no room
+  killed_by: [FLOW-ROOM]
+  edits:
+  - file: broker/queue/settle.go
+    find: |-
+      shortage != nil {
+    put: |-
+      shortage != nil && !fault("flow.no-room-uses-attempt") {
+
 - id: flow.parent-stays-dead
   side: broker
   breaks: [Q-140]

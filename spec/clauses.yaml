@@ -152,7 +152,7 @@ clauses:
   CL-21: {proof: [{test: broker/cluster/agreement TestTimesOfTheFirstNode}, {test: broker/cluster TestNodeWithAWrongClockIsReportedAndGetsNoHandover}, {test: broker/cluster TestWinnerWithAWrongClockHandsOverBeforeItServes}, {test: broker/cluster TestLeaderWhoseClockStepsHandsOverAndDeletesNothing}]}
   CL-22: {proof: [{test: broker/cluster/agreement TestSlowLinksAreNoWrongClock}, {test: broker/cluster TestOfTwoNodesTheEarlierClockExpiresData}, {test: broker/cluster TestOfTwoNodesTheLaterClockStartsLifetimes}]}
   CL-23: {proof: [{test: broker/cluster TestRetentionPausesWithoutAMajorityForTheRules}]}
-  CL-24: {proof: [{test: broker/cluster TestRestartedNodeIsReadyOnlyWithTheEntriesThatItMissed}, {test: broker/cluster TestRestartedNodeIsReadyOnlyWithItsFiles}, {test: broker/cluster TestReadinessDoesNotFlapUnderLoad}, {test: broker/cluster TestFullDiskCountsOnlyWhileItStopsEntries}, {test: broker/cluster TestFollowerWithASlowDiskStaysUnreadyAndWarns}, {test: broker/cluster TestFollowerIsReadyOnlyOnceItsLeaderServes}]}
+  CL-24: {proof: [{test: broker/cluster TestRestartedNodeIsNeitherReadyNorPreferredWithoutItsIndex}, {test: broker/cluster TestRestartedNodeIsReadyOnlyWithTheEntriesThatItMissed}, {test: broker/cluster TestRestartedNodeIsReadyOnlyWithItsFiles}, {test: broker/cluster TestReadinessDoesNotFlapUnderLoad}, {test: broker/cluster TestFullDiskCountsOnlyWhileItStopsEntries}, {test: broker/cluster TestFollowerWithASlowDiskStaysUnreadyAndWarns}, {test: broker/cluster TestFollowerIsReadyOnlyOnceItsLeaderServes}]}
   CL-25: {proof: [{test: broker/cluster TestSlowFsyncsElectALeader}, {test: broker/cluster TestStallOfUnderASecondCausesNoFailover}, {test: broker/cluster TestElectionTimeoutIsASetting}, {test: broker/cluster TestWritesResumeWithinThreeSecondsOfALeadersDeath}]}
   CL-26: {proof: [{test: broker/cluster TestCatchUpIsSentOnce}, {test: broker/cluster TestCatchUpIsSentOnceAfterAMinuteOfCongestion}, {test: broker/cluster TestCatchUpIsSentOnceAcrossAHandover}, {test: broker/cluster/replica TestBacklogIsAppliedInSmallWrites}]}
   CL-27: {proof: [{test: broker/cluster TestClusterFormsAndRelaysWithSlowDNS}, {test: broker/cluster TestClusterReconnectsWithoutDNS}, {test: broker/cluster TestClusterRestartsWithoutDNS}, {test: broker/cluster TestNewAddressesReplaceTheStoredOnes}, {test: broker/cluster TestNodesThatSwapAddressesWaitForDNS}]}
@@ -271,6 +271,8 @@ clauses:
   Q-143: {proof: [{scenario: queue/FLOW-LIMITS}, {test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps}, {test: broker/queue TestHandlerRepeatsItsStepsInFullStorage}]}
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
   Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}, {scenario: queue/FLOW-SDK-OLDER}, {test: broker/queue TestStepsNeedTheirDataFormat}]}
+  Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestFlowsFinishAFewAtATimeBeyondTheExcess}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
+  Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-ORDER}]}
   Q-151: {proof: [{scenario: queue/FLOW-SDK-ORDER}, {scenario: queue/FLOW-SDK-SWALLOWED}]}
@@ -617,6 +619,7 @@ clauses:
   Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-23: {proof: [{test: broker/queue TestIdleQueueIsForgotten}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-24: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestMemoryIsWithinItsCharge}, {test: broker/queue TestChargesOfJobsMatchTheHeap}, {test: broker/queue TestOneQueueLeavesRoomForTheOthers}, {test: broker/queue TestDataBeyondTheIndexLimitOpensAndDrains}, {scenario: queue/QUEUE-INDEX}]}
+  Q-25: {proof: [{test: broker/queue TestFamiliesShareTheBudgetOfTheIndex}, {test: broker/config TestDefaultLimitsFollowTheMachine}, {test: broker/config TestLimitsThatAreSetKeepTheirMeaning}, {test: broker/cluster/agreement TestIndexBudgetIsTheLeastOfTheVotersThatHaveOne}]}
   # routes.md
   R-01: {proof: [{test: sdk-templates/go/runtime/pattern TestValidRoutes}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: sdk-templates/go/runtime/pattern TestErrorOffsets}, {scenario: listing/LIST-REFUSES}]}
   R-02: {proof: [{test: sdk-templates/go/runtime/pattern TestRoutesAreComparedByteByByte}, {scenario: lease/LEASE-GRANT}]}

@@ -132,6 +132,8 @@ invariants:
       - test: broker/rpc TestRunningCallsAreBounded
       - test: broker/queue TestStepsOfAJobAreLimited
       - test: broker/queue TestJobOfAFullQueueHasLimitedRoomForSteps
+      - test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped
+      - test: broker/queue TestFamiliesShareTheBudgetOfTheIndex
       - test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit
       - test: tools/zmq TestOutgoingQueueIsLimited
       - test: tools/zmq TestIncomingQueueIsLimited

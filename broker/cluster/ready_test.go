@@ -5,8 +5,10 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -135,6 +137,30 @@ func TestRestartedNodeIsReadyOnlyWithItsFiles(t *testing.T) {
 		if !follower.has(f) {
 			w.Fatal("the node is ready without the file")
 		}
+	})
+}
+
+func TestRestartedNodeIsNeitherReadyNorPreferredWithoutItsIndex(t *testing.T) {
+	inReadyCluster(t, func(w *world, leader, follower *node) {
+		w.stop(follower)
+		read := make(chan struct{})
+		finishReading := sync.OnceFunc(func() { close(read) })
+		defer finishReading()
+		follower.disk.set(func(d *disk) { d.jobsRead = read })
+		w.start(follower)
+		w.awaitReadiness("catching_up: this node is building the index", follower)
+		w.keepsReadiness("catching_up", 3*time.Second, follower)
+		for range 2 { // it would be the first choice of either other node
+			status, body := w.adminRequest(w.leader(), http.MethodPost, "/v1/cluster/handover", "")
+			if status != http.StatusOK || strings.Contains(body, strconv.Quote(follower.name)) {
+				w.Fatalf("the handover answers %d: %s", status, body)
+			}
+			w.await("another leader", func() bool { return w.leader() != leader })
+			leader = w.leader()
+			w.awaitReadiness("ready", slices.DeleteFunc(w.running(), func(n *node) bool { return n == follower })...)
+		}
+		finishReading()
+		w.awaitReadiness("ready", follower)
 	})
 }
 

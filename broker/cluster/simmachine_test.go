@@ -27,6 +27,7 @@ type disk struct {
 	hung     chan struct{} // writes wait until it is closed; nil while the disk works
 	free     uint64
 	onWrite  func([]store.Batch)
+	jobsRead chan struct{} // a snapshot's scan of the jobs waits until it is closed, unless it is nil
 }
 
 const (
@@ -88,6 +89,28 @@ func (d *disk) Upgrade() error {
 		return nil
 	}
 	return d.Apply([]store.Batch{{{Verb: store.Delete, Key: position}}}, true)
+}
+
+func (d *disk) Snapshot() store.Source {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.jobsRead == nil {
+		return d.Engine.Snapshot()
+	}
+	return slowJobs{d.Engine.Snapshot(), d.jobsRead}
+}
+
+// slowJobs is a snapshot with a backlog that takes long to read.
+type slowJobs struct {
+	store.Source
+	read chan struct{}
+}
+
+func (s slowJobs) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
+	if len(low) == 1 && store.Table(low[0]) == store.QueueMessages {
+		<-s.read
+	}
+	return s.Source.Scan(low, high, reverse, yield)
 }
 
 func (d *disk) StopWaiting() { d.hang(false) }

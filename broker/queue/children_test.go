@@ -47,12 +47,12 @@ func TestStepWithoutChildrenIsDone(t *testing.T) {
 
 //
 func TestInvalidChildrenAreNotStored(t *testing.T) {
-	_, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueDepthMax = 3 })
+	_, s, order := startFlow(t, func(l *bounds.Limits) { l.QueuesPerFamilyMax = 1 })
 	s.set(order.MessageID, "charge", "")
 	type batch = *wire.QueueEnqueueBatchRequest
 	for want, changes := range map[wire.Code][]func(batch){
 		wire.CodeQueueMessageNotFound: {func(r batch) { r.Parent.ID++ }, func(r batch) { r.Parent.Route = mail }},
-		wire.CodeQueueFull:            {func(r batch) { r.Entries = plain("a", "b", "c") }},
+		wire.CodeQueueFull:            {func(r batch) { r.Route = mail }},
 		wire.CodeQueueBadRequest: {
 			func(r batch) { r.Parent.Route = every },
 			func(r batch) { r.Parent.Step = "" },

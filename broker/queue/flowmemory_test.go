@@ -73,3 +73,27 @@ func TestChargesOfStepsMatchTheHeap(t *testing.T) {
 		})
 	}
 }
+
+//
+//
+//fitz:tier bulky
+func TestSleepingFlowWithTenStepsTakesLittleHeap(t *testing.T) {
+	const most = 1400
+	flows := size(1000, 100_000)
+	used := compareWithHeap(t, flows, 2, func(_ world, s session) {
+		for i := range flows {
+			var order entry
+			ownKey(&order, i)
+			s.send(order)
+			d := s.take(1, "")[0]
+			for step := range 10 {
+				set := &wire.QueueSetStepRequest{Route: jobs, MessageID: d.MessageID, Name: fmt.Sprint("send-label", step)}
+				equal(t, s.Call(wire.TypeQueueSetStep, set, nil), 0)
+			}
+			equal(t, s.Call(wire.TypeQueueAwaitStep, sleepRequest(d, "cool-off", day), nil), 0)
+		}
+	})
+	if used > most {
+		t.Errorf("a flow takes %d bytes", used)
+	}
+}

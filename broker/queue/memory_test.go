@@ -61,7 +61,7 @@ func takeMeasured(s session, then func(delivery)) {
 }
 
 // compareWithHeap fails if the heap that fill leaves exceeds its charge, or is under 1/slack of it.
-func compareWithHeap(t *testing.T, items, slack int, fill func(w world, s session)) {
+func compareWithHeap(t *testing.T, items, slack int, fill func(w world, s session)) (bytesOfOne int) {
 	w := inMemory(t, func(l *bounds.Limits) { l.QueueReservationsPerSessionMax = 1 << 30 })
 	s := w.controlling()
 	s.enqueue("queue://first/of/family", "")
@@ -79,6 +79,7 @@ func compareWithHeap(t *testing.T, items, slack int, fill func(w world, s sessio
 	if used > charged+noise/items || charged > slack*used {
 		t.Error("the charge differs from the heap")
 	}
+	return used
 }
 
 //

@@ -17,37 +17,294 @@ func (s stepper) readStep(d delivery, name string) wire.Code {
 	return s.Call(wire.TypeQueueSteps, &wire.QueueStepsRequest{Route: jobs, MessageID: d.MessageID, Name: name, HasName: true}, nil)
 }
 
-//
-func TestStepThatMayStartAtALimitStoresItsValue(t *testing.T) {
-	const limit = 256 << 10
-	value := strings.Repeat("x", 2000)
+// orders is a naive worker of an old SDK. Its flow charges, sleeps, packs with two children, and ships. It fails the
+// attempt at any rejection.
+type orders struct {
+	stepper
+	value      string
+	effects    map[string]int // by job and step
+	deliveries int
+	shipped    int
+	peak       int64 // of the index
+}
+
+func newOrders(w world, valueBytes int) *orders {
+	return &orders{stepper: w.stepper(), value: strings.Repeat("x", valueBytes), effects: map[string]int{}}
+}
+
+// fill sends orders that have a single attempt, until one is rejected or there are so many.
+func (o *orders) fill(most int) (sent int) {
+	order := entry{Body: []byte("order"), MaxAttempts: 1, HasMaxAttempts: true}
+	for sent < most && o.tryBatch(batchOf("", 0, order)) == 0 {
+		sent++
+	}
+	return sent
+}
+
+// step reports whether the handler may continue.
+func (o *orders) step(d delivery, name string) bool {
+	var reply wire.QueueStepsReply
+	read := &wire.QueueStepsRequest{Route: jobs, MessageID: d.MessageID, Name: name, HasName: true}
+	if !o.passes(d, o.Call(wire.TypeQueueSteps, read, &reply)) {
+		return false
+	}
+	if len(reply.Steps) == 0 {
+		o.effects[fmt.Sprint(d.MessageID, name)]++
+		o.set(d.MessageID, name, o.value)
+	}
+	return true
+}
+
+func (o *orders) wait(d delivery, name string, timeout time.Duration) bool {
+	var reply wire.QueueAwaitStepReply
+	return o.passes(d, o.beginAwait(d, name, timeout).Result(&reply)) && reply.State != wire.QueueAwaitStateSuspended
+}
+
+func (o *orders) passes(d delivery, code wire.Code) bool {
+	if code != 0 {
+		equal(o.w.t, code, wire.CodeQueueFull)
+		o.settle(outcome(d, again, "no room"))
+	}
+	return code == 0
+}
+
+// pack sends the children in a batch or in a commit.
+func (o *orders) pack(d delivery) wire.Code {
+	if d.MessageID%2 == 0 {
+		return o.tryBatch(batchUnder(d.MessageID, "pack", plain("parcel", "parcel")...))
+	}
+	parcel := partUnder(d.MessageID, "pack", partAfter("parcel"))
+	return wire.Code(o.commit(parcel, parcel).Rejected.Code)
+}
+
+func (o *orders) run(d delivery) {
+	if string(d.Body) == "parcel" {
+		if o.step(d, "weigh") {
+			o.settle(withResult(d, o.value))
+		}
+	} else if o.step(d, "charge") && o.wait(d, "cool-off", time.Minute) && o.passes(d, o.pack(d)) &&
+		o.wait(d, "pack", untimed) && o.step(d, "ship") {
+		o.settle(outcome(d, complete, ""))
+		o.shipped++
+	}
+}
+
+// work runs what is ready, and lets time pass, until so many orders are shipped.
+func (o *orders) work(want int) {
+	o.w.t.Helper()
+	for idle := 0; o.shipped < want; {
+		var reply wire.QueueTakeReply
+		equal(o.w.t, o.Call(wire.TypeQueueTake, taking(8, 0), &reply), 0)
+		for _, d := range reply.Deliveries {
+			idle, o.deliveries = 0, o.deliveries+1
+			o.run(d)
+			o.peak = max(o.peak, int64(o.w.Metric("fitz_queue_index_bytes")))
+		}
+		if o.deliveries > 20*want || idle > 3 {
+			o.w.t.Fatalf("%d of %d orders are shipped after %d deliveries: %+v", o.shipped, want, o.deliveries, o.w.status())
+		}
+		if len(reply.Deliveries) == 0 {
+			idle++
+			o.w.Advance(time.Minute)
+		}
+	}
+	for effect, count := range o.effects {
+		if count != 1 {
+			o.w.t.Fatalf("%s has run %d times", effect, count)
+		}
+	}
+	o.hasNoSteps()
+}
+
+//
+func TestBacklogOfFlowsDrainsAtEveryLimit(t *testing.T) {
+	const limit = 64 << 10
+	limited := func(set func(*bounds.Limits)) storetest.Options { return storetest.Options{Memory: true, Limits: set} }
 	for name, options := range map[string]storetest.Options{
-		"queue": {Memory: true, Limits: func(l *bounds.Limits) { l.QueueBytesMax = limit }},
-		"quota": {Memory: true, Quotas: store.Quotas{1: limit}},
+		"index":        limited(func(l *bounds.Limits) { l.QueueIndexBytesMax = limit }),
+		"small excess": limited(func(l *bounds.Limits) { l.QueueIndexBytesMax, l.QueueFlowExcessBytesMax = limit, 1 }),
+		"budget":       limited(func(l *bounds.Limits) { l.QueueIndexTotalBytesMax = limit }),
+		"depth":        limited(func(l *bounds.Limits) { l.QueueDepthMax = 200 }),
+		"bytes":        limited(func(l *bounds.Limits) { l.QueueBytesMax = limit }),
+		"quota":        {Memory: true, Quotas: store.Quotas{1: limit / 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := world{storetest.New(t, options), t}.stepper()
-			id := s.send(plain("order", "new")...)
-			child := partUnder(id, "pack", partAfter("child"))
-			s.commit(child)
-			running := s.take(3, "order new child")
-			for s.tryBatch(batchOf("", 0, plain(value)...)) == 0 {
+			o := newOrders(world{storetest.New(t, options), t}, 500)
+			sent := o.fill(2000)
+			if sent < 50 || sent == 2000 {
+				t.Fatalf("%d orders fit", sent)
 			}
-			equal(t, len(s.commit(child).Committed.Results), 1)
-			steps := 0
-			for _, asking := range []delivery{running[1], running[0]} { // a flow that has begun continues for longer
-				equal(t, s.readStep(asking, "next"), 0)
-				for ; s.readStep(asking, "next") == 0; steps++ {
-					s.set(id, fmt.Sprint(steps), value)
-				}
+			o.work(sent)
+			if l := o.w.Limits; (l.QueueIndexBytesMax == limit || l.QueueIndexTotalBytesMax == limit) && o.peak > limit*3/2 {
+				t.Errorf("the index has reached %d bytes", o.peak)
 			}
-			s.settle(withResult(running[2], "label"))
-			s.hasResults(id, "pack", "completed:label")
-			for ; s.beginSet(id, fmt.Sprint(steps), value).Result(nil) == 0; steps++ {
-			}
-			equal(t, (steps-2)*len(value) <= limit/8, true)
 		})
 	}
+}
+
+// sleepers returns orders that are all charged and asleep, in a world whose index is then far beyond its limit, as after
+// a start with a lower one.
+func sleepers(t *testing.T, count int) *orders {
+	o := newOrders(inMemory(t, nil), 1)
+	o.fill(count)
+	for _, d := range o.take(uint32(count), strings.TrimSpace(strings.Repeat("order ", count))) {
+		o.run(d)
+	}
+	o.w.Limits.QueueIndexBytesMax = 8 << 10
+	return o
+}
+
+//
+func TestFlowsFinishAFewAtATimeBeyondTheExcess(t *testing.T) {
+	const count = 100
+	o := sleepers(t, count)
+	before := int64(o.w.Metric("fitz_queue_index_bytes"))
+	o.w.Advance(time.Minute)
+	for _, d := range o.take(count, strings.TrimSpace(strings.Repeat("order ", count))) {
+		o.run(d)
+	}
+	equal(t, o.queueInfo().WaitingForRoom, count-bounds.QueueFinishingFlowsMax)
+	o.work(count)
+	if o.peak > before+bounds.QueueFinishingFlowsMax*4096 {
+		t.Errorf("the index has grown from %d to %d bytes", before, o.peak)
+	}
+}
+
+//
+func TestFinishingFlowWakesItsChildrenThatWaitForRoom(t *testing.T) {
+	const flows = bounds.QueueFinishingFlowsMax + 1
+	o := newOrders(inMemory(t, nil), 1)
+	o.fill(flows)
+	for _, d := range o.take(flows, strings.TrimSpace(strings.Repeat("order ", flows))) {
+		o.sendBatch(batchUnder(d.MessageID, "pack", plain("parcel", "parcel")...))
+		o.await(d, "pack", untimed, "suspended")
+	}
+	parcels := o.take(2*flows, strings.TrimSpace(strings.Repeat("parcel ", 2*flows)))
+	o.w.Limits.QueueIndexBytesMax = 8 << 10
+	for _, d := range parcels[:2*flows-2] {
+		equal(t, o.readStep(d, "weigh"), 0)
+	}
+	o.run(parcels[2*flows-2])
+	o.run(parcels[2*flows-1])
+	equal(t, o.queueInfo().WaitingForRoom, 2)
+	o.cancelJob(o.record(parcels[0].MessageID).Parent.ID) // which frees a slot
+	retried := o.take(2, "parcel")[0]
+	equal(t, o.readStep(retried, "weigh"), 0)
+	o.take(2, "parcel")
+}
+
+//
+func TestFlowThatSendsChildrenWithoutEndIsStopped(t *testing.T) {
+	const limit, finishing = 64 << 10, 32 << 10
+	w, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueIndexBytesMax, l.QueueFinishingBytesMax = limit, finishing })
+	for i := 0; s.tryBatch(batchUnder(order.MessageID, fmt.Sprint(i), plain("a", "b")...)) == 0; i++ {
+	}
+	if used := w.Metric("fitz_queue_index_bytes"); used < limit*5/4+finishing/2 || used > limit*5/4+finishing {
+		t.Errorf("the index has %v bytes", used)
+	}
+	equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
+}
+
+//
+func TestValueOfAStepThatWasLetThroughIsStoredWhileAllSlotsAreTaken(t *testing.T) {
+	const count = 2 * bounds.QueueFinishingFlowsMax
+	o := newOrders(inMemory(t, func(l *bounds.Limits) { l.QueueBytesMax = 16 << 10 }), 8000)
+	o.fill(count)
+	running := o.take(count, strings.TrimSpace(strings.Repeat("order ", count)))
+	for _, d := range running {
+		equal(t, o.readStep(d, "charge"), 0)
+	}
+	for _, d := range running {
+		o.set(d.MessageID, "charge", o.value)
+	}
+	for i, d := range running {
+		equal(t, o.readStep(d, "ship") == 0, i < bounds.QueueFinishingFlowsMax)
+		o.set(d.MessageID, "late", o.value)
+	}
+}
+
+func (s stepper) queueInfo() (info wire.QueueInfoReply) {
+	s.w.t.Helper()
+	equal(s.w.t, s.Call(wire.TypeQueueInfo, &wire.QueueInfoRequest{Route: jobs}, &info), 0)
+	return info
+}
+
+// withoutRoom returns a running order whose first step was rejected, and the job whose value has taken the room.
+func withoutRoom(t *testing.T, order entry) (s stepper, running delivery, holder uint64) {
+	s = newWorld(t, func(l *bounds.Limits) { l.QueueBytesMax = 4096 }).stepper()
+	s.send(order)
+	holder = s.send(entry{Body: make([]byte, 3000), Delay: 86400, HasDelay: true})
+	s.set(holder, "early", strings.Repeat("x", 1000))
+	running = s.take(1, "order")[0]
+	equal(t, s.readStep(running, "charge"), wire.CodeQueueFull)
+	return s, running, holder
+}
+
+func (s stepper) cancelJob(id uint64) {
+	s.w.t.Helper()
+	equal(s.w.t, s.Call(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: jobs, MessageID: id}, nil), 0)
+	s.w.Settle()
+}
+
+//
+func TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy(t *testing.T) {
+	for name, end := range map[string]func(delivery) settlement{
+		"retry":  func(d delivery) settlement { return outcome(d, again, "full") },
+		"snooze": func(d delivery) settlement { return after(5*time.Second, outcome(d, snooze, "")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, order, holder := withoutRoom(t, entry{Body: []byte("order"), MaxAttempts: 1, HasMaxAttempts: true})
+			s.settle(end(order))
+			s.w.Advance(bounds.QueueStallMs * time.Millisecond)
+			s.take(1, "")
+			r, info, listed := s.record(order.MessageID), s.queueInfo(), s.w.queues(jobs)[0]
+			equal(t, fmt.Sprint(r.State, r.Attempts, r.HasReadyAt), "delayed 0 false")
+			equal(t, fmt.Sprint(info.WaitingForRoom, " ", info.RoomCause), "1 queue_bytes_max is reached")
+			equal(t, listed.Stall, "room")
+			equal(t, strings.Contains(listed.StallMessage, "queue_bytes_max is reached"), true)
+			s.cancelJob(holder)
+			s.send(plain("newer")...)
+			equal(t, s.readStep(s.take(2, "order newer")[0], "charge"), 0)
+			equal(t, s.queueInfo().HasWaitingForRoom, false)
+		})
+	}
+}
+
+//
+func TestWaitForRoomEndsLikeAnyDelay(t *testing.T) {
+	for name, c := range map[string]struct {
+		event func(s stepper, id uint64) stepper
+		state wire.QueueJobState
+	}{
+		"restart": {func(s stepper, _ uint64) stepper { return s.restart() }, wire.QueueJobStateReady},
+		"expiry": {func(s stepper, _ uint64) stepper {
+			s.w.Advance(time.Hour)
+			return s
+		}, wire.QueueJobStateDead},
+		"reschedule": {func(s stepper, id uint64) stepper {
+			later := &wire.QueueRescheduleRequest{Route: jobs, MessageID: id, Delay: 60_000, HasDelay: true}
+			equal(s.w.t, s.Call(wire.TypeQueueReschedule, later, nil), 0)
+			return s
+		}, wire.QueueJobStateDelayed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, order, holder := withoutRoom(t, expiring("order", 3600))
+			s.settle(outcome(order, again, "full"))
+			s = c.event(s, order.MessageID)
+			equal(t, s.queueInfo().WaitingForRoom, 0)
+			s.cancelJob(holder)
+			equal(t, s.record(order.MessageID).State, c.state)
+		})
+	}
+}
+
+//
+func TestFailureAfterTheStepGotRoomUsesAnAttempt(t *testing.T) {
+	s, order, holder := withoutRoom(t, plain("order")[0])
+	s.cancelJob(holder)
+	equal(t, s.readStep(order, "charge"), 0)
+	s.settle(outcome(order, again, "the card is declined"))
+	equal(t, s.record(order.MessageID).Attempts, 1)
 }
 
 //

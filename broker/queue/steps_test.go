@@ -159,8 +159,10 @@ func TestStepsOfAJobAreLimited(t *testing.T) {
 //
 func TestJobOfAFullQueueHasLimitedRoomForSteps(t *testing.T) {
 	for name, limits := range map[string]func(*bounds.Limits){
-		"bytes": func(l *bounds.Limits) { l.QueueBytesMax = 64 << 10 },
-		"index": func(l *bounds.Limits) { l.QueueIndexBytesMax = 128 << 10 },
+		"bytes": func(l *bounds.Limits) { l.QueueBytesMax, l.QueueFinishingBytesMax = 32<<10, 2000 },
+		"index": func(l *bounds.Limits) {
+			l.QueueIndexBytesMax, l.QueueFlowExcessBytesMax, l.QueueFinishingBytesMax = 64<<10, 300, 300
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, s, order := startFlow(t, limits)
@@ -171,7 +173,9 @@ func TestJobOfAFullQueueHasLimitedRoomForSteps(t *testing.T) {
 				code = s.beginSet(order.MessageID, fmt.Sprint(stored), strings.Repeat("x", 1000)).Result(nil)
 			}
 			equal(t, code, wire.CodeQueueFull)
-			equal(t, stored >= 4 && stored <= 16, true)
+			if stored < 16 || stored > 200 {
+				t.Errorf("%d steps are stored", stored)
+			}
 			s.settle(outcome(order, complete, ""))
 			equal(t, s.try(jobs, "", 0), 0)
 		})

@@ -65,3 +65,14 @@ func TestPoolAgreesWithItsDefinition(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLimitKeepsWhatIsUsed(t *testing.T) {
+	p := NewPool(0, 2)
+	p.Add(1, 500)
+	for limit, want := range map[int64][2]int64{800: {200, 300}, 400: {-150, 50}} {
+		p.SetLimit(limit)
+		if got := [2]int64{p.Room(1), p.Room(2)}; got != want {
+			t.Errorf("at %d the families have room for %v, want %v", limit, got, want)
+		}
+	}
+}

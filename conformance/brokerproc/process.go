@@ -92,3 +92,12 @@ func (t *tail) String() string {
 	}
 	return string(t.kept)
 }
+
+// PID returns the process ID of the running broker.
+func (b *Broker) PID() (int, error) {
+	p, err := b.running()
+	if err != nil {
+		return 0, err
+	}
+	return p.cmd.Process.Pid, nil
+}

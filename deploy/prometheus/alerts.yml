@@ -351,6 +351,27 @@ groups:
             Its consumers are gone or too few, or it fails again and again. /v1/queues?family=N&selector=queue://** has the age for each queue; queue_attempts_max sets
             failing messages aside. fitz queue info shows whether a limit holds it back. Paused queues are left out.
 
+      # One of several tenants is rejected from about 70% on, because the others keep their shares.
+      - alert: FitzQueueIndexNearLimit
+        expr: fitz_queue_index_bytes / (fitz_queue_index_limit_bytes > 0) > 0.6
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The backlog of jobs at {{ $labels.instance }} is about to fill its memory"
+          description: >-
+            At queue_index_total_bytes_max sends are rejected, and new flows wait. fitz overview names the tenant.
+            Start or add workers, drop dead letters, or give every node more memory.
+
+      - alert: FitzJobsWaitForRoom
+        expr: fitz_queue_stalled{cause="room"} > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Flows at {{ $labels.instance }} have no room for their next step"
+          description: >-
+            They continue when other flows have finished. fitz overview names the queue and the limit. Check that
+            those flows have workers, drop dead letters, or raise the limit.
+
       - alert: FitzQueueGroupStuck
         expr: fitz_queue_stalled{cause=~"group|unique_key|dead_letter"} > 0
         for: 5m

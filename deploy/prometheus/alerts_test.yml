@@ -305,6 +305,27 @@ tests:
         exp_samples:
           - {labels: '{alertname="FitzQueueSlotHeld"}', value: 1}
 
+  - name: the budget of the index is reported before it is full, unless there is none
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_index_bytes{job="brokers", instance="a"}', values: 50x10 65x9 0x10}
+      - {series: 'fitz_queue_index_limit_bytes{job="brokers", instance="a"}', values: 100x30}
+      - {series: 'fitz_queue_index_bytes{job="brokers", instance="b"}', values: 50x30}
+      - {series: 'fitz_queue_index_limit_bytes{job="brokers", instance="b"}', values: 0x30}
+      - {series: 'fitz_queue_stalled{job="brokers", instance="a", cause="room"}', values: 0x20 1x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="FitzQueueIndexNearLimit"}', value: 1}
+      - expr: *firing
+        eval_time: 29m
+        exp_samples:
+          - {labels: '{alertname="FitzJobsWaitForRoom"}', value: 1}
+
   - name: a pause is reported only when it lasts, and evicted records at once
     interval: 1m
     input_series:

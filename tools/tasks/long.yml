@@ -73,6 +73,7 @@ tasks:
     desc: Test queues, schedules, stream consumers and cron expressions at full size
     cmds:
       - '{{.GO_TEST_LONG}} -count 1 ./broker/queue ./broker/schedule ./broker/consumer ./internal/cron -full'
+      - '{{.GO_TEST_LONG}} -count 1 -v ./tools/internal/e2e/backlogtest -full'
 
   long:jobs:
     desc: Check what users expect of job control in WORKLOADS random histories (default 5000) for each model

@@ -221,3 +221,18 @@ func TestAbsurdReportOfOneNodeChangesNoTime(t *testing.T) {
 		}
 	}
 }
+
+//
+func TestIndexBudgetIsTheLeastOfTheVotersThatHaveOne(t *testing.T) {
+	c := newNodes(0, 0, 0)
+	c.tables["a"].SetIndexBudget(800)
+	c.tables["b"].SetIndexBudget(200)
+	for _, reachable := range [][]string{{"a", "b", "c"}, {"a", "c"}} {
+		c.talk(time.Millisecond, reachable...)
+		for _, name := range reachable {
+			if got := c.tables[name].IndexBudget(); got != 200 {
+				t.Errorf("among %v, node %s has a budget of %d", reachable, name, got)
+			}
+		}
+	}
+}

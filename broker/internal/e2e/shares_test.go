@@ -34,6 +34,7 @@ var fillers = map[string]filler{
 	"attachment_pipe_bytes_max":      {limits: fmt.Sprint("attachment_pipe_bytes_max=", 16*bounds.AttachmentWindowMax*bounds.AttachmentBlockBytes), fill: fillPipes},
 	"attachment_loan_bytes_max":      {limits: "attachment_loan_bytes_max=1MiB", fill: fillLoans},
 	"http_bodies_total_bytes_max":    {limits: "http_bodies_total_bytes_max=2MiB", fill: fillHTTPBodies},
+	"queue_index_total_bytes_max":    {limits: "queue_index_total_bytes_max=1MiB", fill: fillQueueIndex},
 	"storage_reserve_bytes":          {limits: "storage_memtable_bytes=1MiB", disk: 8 << 20, fill: fillStorage},
 }
 
@@ -134,6 +135,16 @@ func expectUse(t *testing.T, got uint64) {
 	t.Helper()
 	if got != 14 {
 		t.Errorf("one of two families got %d of 16, want 14", got)
+	}
+}
+
+// fillQueueIndex sends to one queue after another, until not even a new one fits.
+func fillQueueIndex(t *testing.T, w *tenancy) {
+	c := w.session(greedy)
+	for queue, sent := 0, 1; sent > 0; queue++ {
+		sent = until(t, "queue_index_total_bytes_max", func(int) string {
+			return c.try(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: fmt.Sprint("queue://r/a/", queue)}, nil)
+		})
 	}
 }
 

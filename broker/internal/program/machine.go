@@ -22,19 +22,25 @@ type Memory struct {
 // LimitMemory finds the memory of the process: GOMEMLIMIT, else its cgroup's limit, else the machine's. From a cgroup's
 // limit it also sets Go's, so only a main function may call it.
 func LimitMemory() Memory {
-	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
-		return Memory{limit, "GOMEMLIMIT"}
+	m := findMemory(debug.SetMemoryLimit(-1), memlimit.FromCgroup, memlimit.FromSystem)
+	if m.Source == fromCgroup && os.Getenv("GOMEMLIMIT") == "" { // otherwise it is off
+		debug.SetMemoryLimit(m.Bytes)
 	}
-	machine, _ := memlimit.FromSystem() // 0 if it is unknown
-	container, err := memlimit.FromCgroup()
+	return m
+}
+
+const fromCgroup = "cgroup"
+
+func findMemory(goLimit int64, cgroup, system memlimit.Provider) Memory {
+	if goLimit != math.MaxInt64 {
+		return Memory{goLimit, "GOMEMLIMIT"}
+	}
+	machine, _ := system() // 0 if it is unknown
+	container, err := cgroup()
 	if err != nil || machine > 0 && container >= machine {
 		return Memory{int64(machine), "machine"}
 	}
-	limit := int64(container / 10 * 9) // the rest is for the program's code and the kernel's buffers
-	if os.Getenv("GOMEMLIMIT") == "" { // otherwise it is off
-		debug.SetMemoryLimit(limit)
-	}
-	return Memory{limit, "cgroup"}
+	return Memory{int64(container / 10 * 9), fromCgroup} // the rest is for the program's code and the kernel's buffers
 }
 
 // fitToMachine derives the limits that are not set, and returns what it has found.

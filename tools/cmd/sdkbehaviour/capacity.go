@@ -115,7 +115,7 @@ func measure(ctx context.Context, version, fitzd string, kinds []jobKind) (capac
 // scaledFlags returns the flags that divide a broker's own defaults by scale.
 func scaledFlags(ctx context.Context, fitzd string) (flags []string, _ error) {
 	cmd := exec.CommandContext(ctx, fitzd, "--print-config")
-	cmd.Env = environment()
+	cmd.Env = append(environment(), "GOMEMLIMIT=512MiB") // on a larger machine, the defaults would grow
 	text, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("%v: %w", cmd, err)

@@ -430,9 +430,9 @@ func TestStepsAreChargedToTheQueueOfTheirJob(t *testing.T) {
 				x.Bytes(), x.IndexBytesOf(parents), x.ValueBytesOf(parents), charge, valueBytes)
 		}
 	}
-	charge := x.Node(j.ID).Charge("first")
+	charge := UnitCharge + PackedCharge("first")
 	x.signal(j, "first", "12345")
-	expect(2*UnitCharge+int64(len("first")), 5)
+	expect(charge, 5)
 	charge += x.Node(j.ID).Charge("first")
 	x.signal(j, "first", "123")
 	expect(charge, 3)
@@ -442,7 +442,7 @@ func TestStepsAreChargedToTheQueueOfTheirJob(t *testing.T) {
 	x.remove(j)
 	_, _, latest := x.TakeChore()
 	x.DeleteStep(&x.batch, latest)
-	expect(2*UnitCharge+int64(len("first")), 3)
+	expect(UnitCharge+PackedCharge("first"), 3)
 	x.doChores(task{DeleteStep, j.ID})
 	expect(0, 0)
 	x.expectEmpty()

@@ -1,0 +1,79 @@
+package queue_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+const budget = 1 << 20
+
+// twoFamilies returns a session of each family that shares the budget.
+func twoFamilies(t *testing.T) (w world, first, second stepper) {
+	w = world{storetest.New(t, storetest.Options{
+		Families: 2, Limits: func(l *bounds.Limits) { l.QueueIndexTotalBytesMax = budget },
+	}), t}
+	first, second = w.stepper(), w.stepper()
+	second.FamilyNumber++
+	return w, first, second
+}
+
+// fillIndex sends empty jobs until they are rejected, and returns what they count.
+func (s stepper) fillIndex() (bytes int) {
+	const batch = 20
+	for s.tryBatch(batchOf("", 0, make([]entry, batch)...)) == 0 {
+		bytes += batch * bounds.QueueMessageOverhead
+	}
+	return bytes
+}
+
+//
+func TestFamiliesShareTheBudgetOfTheIndex(t *testing.T) {
+	w, first, second := twoFamilies(t)
+	greedy, modest := first.fillIndex(), second.fillIndex()
+	if greedy < budget*3/4 || greedy > budget*7/8 || modest < budget/8 || w.Metric("fitz_queue_index_bytes") > budget {
+		t.Fatalf("the families have got %d and %d bytes", greedy, modest)
+	}
+	equal(t, first.try(mail, "another queue", 0), 0)
+	must(w.Queue().PurgeAll(t.Context(), 1, routeOf(jobs)))
+	w.Settle()
+	equal(t, second.fillIndex() > budget/2, true)
+}
+
+//
+func TestStartLoadsJobsBeyondTheBudgetAndCountsThem(t *testing.T) {
+	w, first, _ := twoFamilies(t)
+	first.fillIndex()
+	used := w.Metric("fitz_queue_index_bytes")
+	s := first.restart()
+	equal(t, w.Metric("fitz_queue_index_bytes"), used)
+	w.Limits.QueueIndexTotalBytesMax = budget / 4
+	verdict := s.commit(partAfter("new"))
+	equal(t, strings.HasPrefix(verdict.Rejected.Message, "queue_index_total_bytes_max is reached"), true)
+	var reply wire.QueueTakeReply
+	equal(t, s.Call(wire.TypeQueueTake, taking(1, 0), &reply), 0)
+	equal(t, s.readStep(reply.Deliveries[0], "first"), 0)
+}
+
+//
+func TestJobGetsTheRoomThatAnotherFamilyFrees(t *testing.T) {
+	w, first, second := twoFamilies(t)
+	second.fillIndex()
+	first.send(plain("order", "holder")...)
+	running := first.take(2, "order holder")
+	for first.tryBatch(batchOf("", 0, entry{Delay: 86400, HasDelay: true})) == 0 {
+	}
+	for i := 0; first.readStep(running[0], "charge") == 0; i++ {
+		first.set(running[1].MessageID, strings.Repeat("x", 100)+numbered(i), "")
+	}
+	first.settle(outcome(running[0], again, "full"))
+	w.Advance(time.Second)
+	first.take(1, "")
+	w.Queue().Unload(2)
+	w.Advance(time.Second)
+	first.take(1, "order")
+}

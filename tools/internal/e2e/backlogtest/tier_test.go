@@ -1,0 +1,4 @@
+// These tests run whole programs.
+//fitz:tier programs
+
+package backlogtest
