@@ -73,30 +73,35 @@ func TestOneQueueOfALargeMachineTakesMoreThanAMillionJobs(t *testing.T) {
 // the orders fill most of the budget, so that the flows would use up the rest long before the first one wakes.
 func TestBacklogOfFlowsFinishes(t *testing.T) {
 	flows, steps := size(2000, 1_000_000), 10
-	m := startMachine(t, size(128, 2560), 1)
+	var args []string
+	if !*full { // no machine is that small
+		args = []string{"--limit", "queue_index_total_bytes_max=1700000"}
+	}
+	m := startMachine(t, size(512, 3072), 1, args...)
 	client := m.tenant(1)
 	order := func(i int) fitz.QueueEntry { return fitz.QueueEntry{Unique: fmt.Sprint("order-", i), MaxAttempts: 1} }
 	if sent := fill(t, client, orders, 500, flows, order); sent != flows {
 		t.Fatalf("the queue is full at %d orders", sent)
-	}
-	if !*full { // other jobs stand in for most of the orders
-		fill(t, client, "queue://acme/jobs/other", 100, math.MaxInt, kinds[0])
 	}
 	var effects atomic.Int64
 	effect := func(context.Context) error {
 		effects.Add(1)
 		return nil
 	}
-	drain(t, client, orders, flows, func(ctx context.Context, job *fitz.QueueMessage) error {
+	runs := drain(t, client, orders, flows, func(ctx context.Context, job *fitz.QueueMessage) error {
 		return job.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) (err error) {
 			for step := 0; step < steps && err == nil; step++ {
 				if err = flow.Step(ctx, fmt.Sprint("step-", step), effect, nil); err == nil && step == steps/2 {
-					err = flow.Sleep(ctx, "cool-off", time.Duration(size(1, 45))*time.Second)
+					err = flow.Sleep(ctx, "cool-off", time.Duration(size(3, 45))*time.Second)
 				}
 			}
 			return err
 		})
 	})
+	t.Logf("%d flows have finished in %d runs", flows, runs)
+	if runs > 5*flows {
+		t.Error("the workers have spun on jobs without room")
+	}
 	if effects.Load() != int64(flows*steps) {
 		t.Errorf("%d flows have had %d effects", flows, effects.Load())
 	}

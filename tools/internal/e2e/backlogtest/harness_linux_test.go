@@ -48,7 +48,7 @@ type machine struct {
 	memoryMiB int
 }
 
-func startMachine(t *testing.T, memoryMiB, tenants int) *machine {
+func startMachine(t *testing.T, memoryMiB, tenants int, args ...string) *machine {
 	program, err := testtool.Build("broker/cmd/fitzd")
 	check(t, err)
 	var families []string
@@ -56,13 +56,14 @@ func startMachine(t *testing.T, memoryMiB, tenants int) *machine {
 		families = append(families, fmt.Sprintf("t%d: %d", n, n))
 	}
 	b, err := brokerproc.Start(t.Context(), brokerproc.Options{
-		Command: []string{program}, Env: []string{fmt.Sprint("GOMEMLIMIT=", memoryMiB*mib/10*9)}, StartTimeout: 10 * time.Minute,
+		Command: []string{program}, Args: args,
+		Env: []string{fmt.Sprint("GOMEMLIMIT=", memoryMiB*mib/10*9)}, StartTimeout: 10 * time.Minute,
 		Tokens: fmt.Sprintf("hmac_secret: %q\nfamilies: %d\nfamily_map: {%s}\n", secret, tenants, strings.Join(families, ", ")),
 	})
 	check(t, err)
 	t.Cleanup(b.Close)
-	if !strings.Contains(b.Output(), "limits.queue_index_total_bytes_max=") {
-		t.Errorf("the start has not logged its budget:\n%s", b.Output())
+	if !strings.Contains(b.Output(), "limits derived") {
+		t.Errorf("the start has not logged its limits:\n%s", b.Output())
 	}
 	return &machine{b, t, memoryMiB}
 }
@@ -87,8 +88,12 @@ func (m *machine) checkPeak(when string) {
 	check(m.t, err)
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	check(m.t, err)
-	kib, err := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]))
-	check(m.t, err)
+	field := func(name string) int {
+		kib, err := strconv.Atoi(string(regexp.MustCompile(name + `:\s*(\d+)`).FindSubmatch(status)[1]))
+		check(m.t, err)
+		return kib
+	}
+	kib := field("VmHWM") - field("RssFile") // the kernel drops the program's code before it kills it
 	m.t.Logf("%s: a peak of %d of %d MiB, and an index of %.0f MiB", when, kib/1024, m.memoryMiB, m.metric("fitz_queue_index_bytes")/mib)
 	if kib/1024 > m.memoryMiB {
 		m.t.Error("the machine would have killed the broker")
@@ -126,8 +131,10 @@ func fill(t *testing.T, client *fitz.Client, route string, batch, most int, entr
 	return sent
 }
 
-// drain runs a handler until it has succeeded for so many jobs. It fails if none runs for a minute.
-func drain(t *testing.T, client *fitz.Client, selector string, jobs int, handler func(context.Context, *fitz.QueueMessage) error) {
+// drain runs a handler until it has succeeded for so many jobs, and returns how often it has run. It fails if none runs for a minute.
+func drain(
+	t *testing.T, client *fitz.Client, selector string, jobs int, handler func(context.Context, *fitz.QueueMessage) error,
+) int {
 	t.Helper()
 	var finished, runs atomic.Int64
 	done := make(chan struct{})
@@ -143,8 +150,7 @@ func drain(t *testing.T, client *fitz.Client, selector string, jobs int, handler
 	for before := int64(-1); ; before = runs.Load() {
 		select {
 		case <-done:
-			t.Logf("%d jobs have finished in %d runs", jobs, runs.Load())
-			return
+			return int(runs.Load())
 		case <-time.After(time.Minute):
 		}
 		if runs.Load() == before {
