@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"net"
@@ -51,6 +52,12 @@ func WithRandom(r io.Reader) Option {
 // in memory, as in tests, come through here.
 func WithListener(l config.Listener, socket net.Listener) Option {
 	return func(b *Broker) { b.setup.Doors = append(b.setup.Doors, &host.Door{Config: l, Socket: socket}) }
+}
+
+// WithPreparation makes Start call prepare once the broker serves, and before it logs its listeners
+// and writes the addresses file. An error fails the start.
+func WithPreparation(prepare func(context.Context) error) Option {
+	return func(b *Broker) { b.setup.Prepare = prepare }
 }
 
 // WithAddress makes the addresses file and Addresses name an address that something else than the broker serves.

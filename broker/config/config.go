@@ -131,6 +131,8 @@ type Config struct {
 	KeyPath, KeyHost string
 	// Release has the arguments of PrepareRelease.
 	Release Release
+	// Contracts are the files of --contract.
+	Contracts []string
 	// Warnings name settings that have no effect or were adjusted, one line each.
 	Warnings []string
 
@@ -414,6 +416,7 @@ func (b *builder) build() {
 	b.checkCluster()
 	b.warnOfBlockedPorts()
 	b.checkHTTPAPI()
+	b.contracts()
 }
 
 func (b *builder) origins() {

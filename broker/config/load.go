@@ -131,6 +131,7 @@ func commandLine() reflect.Type {
 			add(text, s.Flag, help, strings.ToUpper(s.Type), completing(s))
 		}
 	}
+	add(list, flagContract, contractHelp, "FILE", `sep:"none"`, completing(settings.Setting{Type: typePath}))
 	add(boolean, flagCheck, "Check the configuration and exit.", "")
 	add(boolean, flagPrint, "Print the effective configuration, without secrets, and exit.", "")
 	add(boolean, flagVersion, "Print version, commit and fingerprint of the specification, and exit.", "")

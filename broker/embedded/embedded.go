@@ -52,7 +52,7 @@ type Options struct {
 // Hub is a running embedded broker. It is safe for concurrent use.
 type Hub struct {
 	broker *broker.Broker
-	memory *transport.Handoff
+	memory transport.Memory
 	urls   []string
 }
 
@@ -76,7 +76,7 @@ func start(ctx context.Context, o Options, more ...broker.Option) (*Hub, error) 
 	for _, warning := range c.Warnings {
 		log.Warn(warning)
 	}
-	h := &Hub{memory: transport.NewHandoff(pipeAddr{})}
+	h := &Hub{memory: transport.NewMemory()}
 	dir := disk.Options{Dir: c.DataDir, Limits: &c.Limits, Log: log, Fail: exitOnFailure}
 	h.broker, err = broker.Start(ctx, c, append([]broker.Option{
 		broker.WithLog(log),
@@ -125,15 +125,11 @@ func (h *Hub) Connect(ctx context.Context, options ...fitz.Option) (*fitz.Client
 // ignores network and address. Pass it to [fitz.WithDialer] in code that calls [fitz.Connect] itself.
 // It waits while the broker is at connections_max.
 func (h *Hub) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	brokerIn, clientOut := net.Pipe()
-	clientIn, brokerOut := net.Pipe()
-	switch err := h.memory.Pass(ctx, &pipe{brokerIn, brokerOut}); {
-	case errors.Is(err, net.ErrClosed):
+	conn, err := h.memory.Dial(ctx, "", "")
+	if errors.Is(err, net.ErrClosed) {
 		return nil, errStopped
-	case err != nil:
-		return nil, err
 	}
-	return &pipe{clientIn, clientOut}, nil
+	return conn, err
 }
 
 var errStopped = errors.New("the embedded broker has stopped")

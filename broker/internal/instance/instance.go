@@ -50,6 +50,8 @@ type Setup struct {
 	Standby       *standby.Index // nil if the queues are read from the store
 	Term          *Term          // nil in a single broker
 	Cluster       admin.Cluster  // of the node that has the Term
+
+	Prepare func(context.Context) error // of broker.WithPreparation; may be nil
 }
 
 // NewSetup returns the setup of a broker without options.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/contracts"
 	"github.com/fitzwire/fitz/broker/internal/kubernetes"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
@@ -161,7 +162,8 @@ func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) in
 	if err == nil {
 		_, linksErr := nodeTLS(c, log, secrets, nil)
 		options := append([]broker.Option{broker.WithLog(log), broker.WithVault(secrets)}, p.Options...)
-		err = errors.Join(linksErr, broker.Check(c, options...))
+		_, contractsErr := contracts.Load(c, log)
+		err = errors.Join(linksErr, contractsErr, broker.Check(c, options...))
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitConfig, err)
@@ -187,6 +189,11 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	options := append([]broker.Option{
 		broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory(), broker.WithQUIC(quic.Listen),
 	}, p.Options...)
+	declared, err := contracts.Load(c, log)
+	if err != nil {
+		return p.Fail(stderr, ExitConfig, err)
+	}
+	options = append(options, declared.Options()...)
 	b, first, err := start(signals, func(ctx context.Context) (server, error) {
 		return openServer(ctx, c, dir, manager, options)
 	})

@@ -13,7 +13,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/tools/internal/cli/deploy"
+	"github.com/fitzwire/fitz/internal/deploy"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 

@@ -54,7 +54,7 @@ func parse(t *testing.T, source string) *contract.Contract {
 // shop returns the example with a retention, after replacing pairs of strings.
 func shop(t *testing.T, edits ...string) *contract.Contract {
 	t.Helper()
-	source := strings.Replace(string(must(os.ReadFile("../../../../codegen/contract/testdata/shop.yaml"))), "streams:\n",
+	source := strings.Replace(string(must(os.ReadFile("../../codegen/contract/testdata/shop.yaml"))), "streams:\n",
 		"streams:\n  audit: {route: \""+audit+"\", record: Stock, retention: {max_age: 24h}}\n", 1)
 	return parse(t, strings.NewReplacer(edits...).Replace(source))
 }
