@@ -1752,7 +1752,7 @@ types:
       - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
       - {name: admin_token, type: string, values: [none, optional, required], doc: "none if the broker has no admin token; optional if only content and changes need it (admin_open_reads)."}
       - {name: name, type: string, optional: true, doc: "The name of the request's admin token, if it has one."}
-      - {name: role, type: string, optional: true, values: [metrics, viewer, operator, admin], doc: "That token's role."}
+      - {name: role, type: string, optional: true, values: [metrics, viewer, operator, admin], doc: "That token's role. In fitzd dev, every request has the role admin."}
       - {name: family, type: u32, optional: true, doc: "The only family that the token may see and change. Absent if it is for all."}
   failure:
     doc: The body of every error response.

@@ -65,6 +65,8 @@ type Options struct {
 	// AnyHost means that the listener can be reached from other machines, under names that it does
 	// not know. It needs tokens.
 	AnyHost bool
+	// Unlocked is nil except in fitzd dev, which has no tokens.
+	Unlocked *Unlocked
 	// Forwarded means that every request comes through Forwarding on some node, which has checked its Host header.
 	Forwarded bool
 
@@ -116,7 +118,8 @@ func (o Options) admit(w http.ResponseWriter, r *http.Request) *http.Request {
 		refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
 		return nil
 	}
-	if (path.Changes || r.URL.Path == settings.AdminPathPageSession) && !sameOrigin(r) {
+	if (path.Changes || r.URL.Path == settings.AdminPathPageSession) && !sameOrigin(r) ||
+		o.Unlocked != nil && !o.Unlocked.acceptsPage(w, r) {
 		o.refused(audit.AdminRejected, r, Holder{}, RefusedOrigin)
 		refuse(w, http.StatusForbidden, "origin.invalid", "", "the Origin header must be that of the live page")
 		return nil
@@ -187,6 +190,9 @@ func answer(w http.ResponseWriter, status int, text string) {
 }
 
 func (o Options) acceptsHost(r *http.Request) bool {
+	if o.Unlocked != nil {
+		return o.Unlocked.acceptsHost(r.Host, o.AnyHost)
+	}
 	return o.Forwarded || o.AnyHost && o.hasTokens() || local(r.Host, o.Port)
 }
 

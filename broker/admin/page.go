@@ -54,7 +54,7 @@ func (o Options) pageSession(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(protocolHeader, tokenProtocol) // a browser gives up when none is chosen
 	}
 	holder, token := holderOf(r), shownToken(r)
-	valid := func() bool { return holder == Holder{} || o.holderOfToken(token) == holder }
+	valid := func() bool { return holder == Holder{} || o.Unlocked != nil || o.holderOfToken(token) == holder }
 	if err := o.Upgrade(w, r, holder, valid); err != nil {
 		refuse(w, http.StatusServiceUnavailable, "session.unavailable", "", err.Error())
 	}

@@ -33,6 +33,8 @@ func (o Options) hasTokens() bool { return o.Token != nil || o.Named != nil }
 // for.
 func (o Options) checkToken(r *http.Request, path settings.AdminPath) (_ Holder, problem string) {
 	switch {
+	case o.Unlocked != nil:
+		return developer, ""
 	case !o.hasTokens() && path.Guarded:
 		return Holder{}, "this path requires the admin token, and the broker has none; start it with " +
 			settings.SettingAdminToken.Env + " or --" + settings.SettingAdminTokenFile.Flag

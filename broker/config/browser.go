@@ -16,7 +16,7 @@ var blockedPorts = []uint16{
 // warnOfBlockedPorts warns when browser origins are allowed on a port that browsers block. It is no
 // error, because a proxy may publish the listener on another port.
 func (b *builder) warnOfBlockedPorts() {
-	if len(b.config.Origins) == 0 {
+	if len(b.config.Origins) == 0 || b.config.Dev != nil { // which adds a port that they accept
 		return
 	}
 	for _, l := range b.config.Listeners {

@@ -22,6 +22,7 @@ const commandsField = "Commands"
 // commands are the commands of fitzd. Flags may be before and behind them.
 type commands struct {
 	Serve       struct{}          `cmd:"" default:"1" help:"Run the broker. This is the default command."`
+	Dev         devCommand        `cmd:"" help:"Run a broker for development, with an unlocked console and the HTTP API."`
 	Version     struct{}          `cmd:"" help:"Print version, commit and fingerprint of the specification."`
 	Healthcheck struct{}          `cmd:"" help:"Check the health of the broker that runs with this configuration. Exits with 0 if it answers, and 1 if not."`
 	Check       checkCommand      `cmd:"" help:"Verify every checksum and invariant of a data directory that is not in use."`

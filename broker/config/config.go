@@ -131,6 +131,8 @@ type Config struct {
 	KeyPath, KeyHost string
 	// Release has the arguments of PrepareRelease.
 	Release Release
+	// Dev is nil unless the command is dev.
+	Dev *Dev
 	// Contracts are the files of --contract.
 	Contracts []string
 	// Warnings name settings that have no effect or were adjusted, one line each.
@@ -412,6 +414,9 @@ func (b *builder) build() {
 	}
 	b.checkTokens()
 	b.checkPrincipals()
+	if c.Dev != nil {
+		b.checkDev()
+	}
 	b.checkListeners()
 	b.checkCluster()
 	b.warnOfBlockedPorts()
@@ -613,7 +618,7 @@ func (b *builder) checkListeners() {
 			clients++
 		}
 		switch {
-		case l.Loopback():
+		case l.Loopback(), b.config.Dev != nil:
 		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "" &&
 			b.config.AdminTokensFile == "":
 			b.problem(l.From, "the admin listener %s can be reached from other machines; use a loopback address or %s",

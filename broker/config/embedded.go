@@ -17,7 +17,7 @@ func LoadEmbedded(args, listen []string) (*Config, error) {
 	switch {
 	case err != nil:
 		return nil, Problems{{"", err.Error()}}
-	case given.action != Serve:
+	case given.action != Serve, given.dev:
 		return nil, Problems{{"", "an embedded broker takes settings, but no command"}}
 	}
 	b := newBuilder(given, func(string) string { return "" })

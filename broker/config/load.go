@@ -20,7 +20,8 @@ import (
 type flags struct {
 	values   map[string][]string
 	action   Action
-	commands // with the arguments of the one that was given
+	dev      bool // the command is dev
+	commands      // with the arguments of the one that was given
 }
 
 // Flags that are no settings.
@@ -40,7 +41,11 @@ func Load(args []string, env func(name string) string, out io.Writer) (*Config, 
 	if given.action == Help || given.action == Version {
 		return nil, given.action, nil
 	}
-	b := newBuilder(given, env)
+	create := newBuilder
+	if given.dev {
+		create = newDevBuilder
+	}
+	b := create(given, env)
 	b.build()
 	if len(b.problems) > 0 {
 		return nil, given.action, b.problems
@@ -89,7 +94,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	return collect(line.Elem(), &flags{action: action, commands: *given})
+	return collect(line.Elem(), &flags{action: action, dev: parsed.Command() == DevCommand, commands: *given})
 }
 
 // commandLine returns a struct type with one field for each flag, as kong wants it.

@@ -112,7 +112,8 @@ func (u *Upgrader) upgrade(w http.ResponseWriter, r *http.Request) (*wsConn, err
 // AllowsOrigin reports whether a request names no origin, or one of the configured ones (W-24).
 func AllowsOrigin(configured []string, r *http.Request) bool {
 	origins, present := r.Header["Origin"]
-	return !present || len(origins) == 1 && slices.Contains(configured, origins[0])
+	return !present || len(origins) == 1 && (slices.Contains(configured, origins[0]) ||
+		slices.Contains(configured, LoopbackOrigins) && isLoopbackOrigin(origins[0]))
 }
 
 // NormalizeOrigin brings a configured origin to the form that browsers send: lower case, without the default port (W-24).

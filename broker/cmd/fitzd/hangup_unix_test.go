@@ -5,10 +5,12 @@ package main
 import (
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // SIGHUP asks for what happens anyway, and does not end the broker.
@@ -29,6 +31,29 @@ func TestHangup(t *testing.T) {
 		}
 	}
 	if err := fitzd.Wait(); err != nil || !strings.Contains(stderr.String(), "msg=stopped") {
+		t.Errorf("%v: %s", err, stderr.String())
+	}
+}
+
+// A broker for development ends with its terminal, and frees its ports.
+func TestDevEndsAtHangup(t *testing.T) {
+	addresses := filepath.Join(t.TempDir(), "addresses.json")
+	var stderr output
+	fitzd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"dev", "--storage=memory", "--addresses-file", addresses}, freePorts...)...)
+	fitzd.Env = append(os.Environ(), asProgram+"=1")
+	fitzd.Stderr = &stderr
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGHUP) // or under nohup the child would inherit that it is ignored
+	defer signal.Stop(caught)
+	if err := fitzd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer time.AfterFunc(time.Minute, func() { _ = fitzd.Process.Kill() }).Stop()
+	published(t, addresses, &stderr)
+	if err := fitzd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	if err := fitzd.Wait(); err != nil {
 		t.Errorf("%v: %s", err, stderr.String())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -31,10 +32,25 @@ type Set struct {
 	files  []*file
 }
 
-// file is a contract file with its last valid contract.
+// file is a contract file.
 type file struct {
 	path     string
-	contract *contract.Contract
+	regular  bool               // it can be read again, unlike a pipe
+	latest   state              // of the last read
+	settled  state              // the last one that was parsed
+	contract *contract.Contract // the last valid one
+	pending  bool               // contract is not applied yet
+}
+
+// state is the content of a file, or why it cannot be read.
+type state struct{ content, problem string }
+
+func read(path string) state {
+	content, err := input.ReadFile(path, contract.FileBytesMax)
+	if err != nil {
+		return state{problem: err.Error()}
+	}
+	return state{content: string(content)}
 }
 
 // Load reads and checks the contracts of a configuration. The error has one line for each finding.
@@ -42,12 +58,9 @@ func Load(c *config.Config, log *slog.Logger) (*Set, error) {
 	s := &Set{config: c, log: log, memory: transport.NewMemory()}
 	var problems []error
 	for _, path := range c.Contracts {
-		f := &file{path: path}
-		content, err := f.read()
-		if err == nil {
-			f.contract, err = s.parse(f, content)
-		}
-		if err != nil {
+		info, err := os.Stat(path) // read reports the error
+		f := &file{path: path, regular: err == nil && info.Mode().IsRegular(), settled: read(path)}
+		if err := s.parse(f); err != nil {
 			problems = append(problems, err)
 			continue
 		}
@@ -56,25 +69,21 @@ func Load(c *config.Config, log *slog.Logger) (*Set, error) {
 	return s, errors.Join(problems...)
 }
 
-func (f *file) read() (string, error) {
-	content, err := input.ReadFile(f.path, contract.FileBytesMax)
-	if err != nil {
-		return "", fmt.Errorf("--contract: %w", err)
+// parse checks a file's settled content, and makes it the file's pending contract. Two files with
+// one contract name would count as versions of each other, so that is an error.
+func (s *Set) parse(f *file) error {
+	if f.settled.problem != "" {
+		return errors.New("cannot read the contract: " + f.settled.problem)
 	}
-	return string(content), nil
-}
-
-// parse checks the content of a file. Two files with one contract name would count as versions of
-// each other, so that is an error.
-func (s *Set) parse(f *file, content string) (*contract.Contract, error) {
-	c, found := contract.Parse(f.path, []byte(content))
+	c, found := contract.Parse(f.path, []byte(f.settled.content))
 	if len(found) > 0 {
-		return nil, errors.New(strings.TrimSuffix(found.String(), "\n"))
+		return errors.New(strings.TrimSuffix(found.String(), "\n"))
 	}
 	if other := s.named(c.Name); other != nil && other != f {
-		return nil, fmt.Errorf("--contract: %s and %s both declare the contract %s; give only one of them", other.path, f.path, c.Name)
+		return fmt.Errorf("%s and %s both declare the contract %s; rename one, or give only one", other.path, f.path, c.Name)
 	}
-	return c, nil
+	f.contract, f.pending = c, true
+	return nil
 }
 
 // named returns the file of a contract, or nil.
@@ -94,17 +103,35 @@ func (s *Set) Options() []broker.Option {
 }
 
 func (s *Set) applyAll(ctx context.Context) error {
-	for _, f := range s.files {
-		changes, err := s.apply(ctx, f.contract)
-		if err != nil {
-			return fmt.Errorf("--contract: %s: %w", f.path, err)
-		}
+	return errors.Join(s.applyPending(ctx, func(f *file, changes []deploy.Change) {
 		s.log.Info("contract applied", "file", f.path, "changes", len(changes))
-	}
-	return nil
+	})...)
 }
 
-// apply makes the broker match a contract, and returns the changes. It removes nothing.
+// applyPending applies the pending contracts, and returns an error for each that stays pending. It
+// retries those after another has succeeded, which may have given up a resource that they declare.
+func (s *Set) applyPending(ctx context.Context, applied func(*file, []deploy.Change)) (failures []error) {
+	for progress := true; progress; {
+		progress, failures = false, nil
+		for _, f := range s.files {
+			if !f.pending {
+				continue
+			}
+			changes, err := s.apply(ctx, f.contract)
+			if err != nil {
+				failures = append(failures, fmt.Errorf("%s is not applied: %w", f.path, err))
+				continue
+			}
+			f.pending, progress = false, true
+			applied(f, changes)
+		}
+	}
+	return failures
+}
+
+// apply makes the broker match a contract, and returns the changes. Only fitzd dev removes what the
+// file has lost, makes changes that may delete data, and takes resources from a contract that it
+// was not given, as after a rename.
 func (s *Set) apply(ctx context.Context, c *contract.Contract) (changes []deploy.Change, err error) {
 	// The empty token keeps the client from reading FITZ_TOKEN_FILE.
 	client, err := fitz.Connect(ctx, "fitz://memory", fitz.WithDialer(s.memory.Dial), fitz.WithToken(""))
@@ -112,12 +139,21 @@ func (s *Set) apply(ctx context.Context, c *contract.Contract) (changes []deploy
 		return nil, err
 	}
 	defer client.Close()
+	dev := s.config.Dev != nil
 	options := deploy.Options{
-		Wait: lockWait, Waiting: func() {}, Applied: func(change deploy.Change) { changes = append(changes, change) },
+		Prune: dev, Confirmed: dev, Wait: lockWait,
+		Waiting: func() {}, Applied: func(change deploy.Change) { changes = append(changes, change) },
 	}
 	_, err = deploy.Apply(ctx, client, c, options)
+	if rejection, is := errors.AsType[*deploy.Rejection](err); is && dev {
+		abandoned := func(change deploy.Change) bool { return change.Owner != "" && s.named(change.Owner) == nil }
+		if i := slices.IndexFunc(rejection.Changes, abandoned); i >= 0 {
+			options.TakeOver = rejection.Changes[i].Owner
+			_, err = deploy.Apply(ctx, client, c, options)
+		}
+	}
 	if _, rejected := errors.AsType[*deploy.Rejection](err); rejected {
-		err = fmt.Errorf(`%w (with "fitz contract apply", after a start without this file)`, err)
+		err = fmt.Errorf(`%w (any flag here is one of "fitz contract apply")`, err)
 	}
 	return changes, err
 }

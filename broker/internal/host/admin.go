@@ -17,9 +17,13 @@ import (
 
 // AdminOptions returns the options that every admin interface has, whether it answers or forwards.
 func (a *Acceptor) AdminOptions(d *Door) admin.Options {
+	var unlocked *admin.Unlocked
+	if a.Config.Dev != nil {
+		unlocked = &admin.Unlocked{Hosts: a.Config.HTTPAPIHosts}
+	}
 	return admin.Options{
 		Log: a.Log, Refused: a.AdminRefused, Token: a.Host.keys.adminToken, OpenReads: a.Config.AdminOpenReads,
-		Named: a.Host.keys.namedTokens, Audit: a.Host.Audit,
+		Named: a.Host.keys.namedTokens, Audit: a.Host.Audit, Unlocked: unlocked,
 		Port: d.Socket.Addr().(*net.TCPAddr).AddrPort().Port(), AnyHost: !d.Config.Loopback(),
 	}
 }

@@ -170,10 +170,18 @@ func listenTCP(ctx context.Context, address string) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
+// InUseError says that another socket has a listener's address.
+type InUseError struct{ Listener config.Listener }
+
+func (e *InUseError) Error() string {
+	l := e.Listener
+	return fmt.Sprintf("%s: address %s is in use; choose another with %s (port 0 picks a free one)", l.From, l.Address(), l.Change)
+}
+
 // bindError is one line that names what is in the way and how to change it.
 func bindError(l config.Listener, err error) error {
 	if isInUse(err) {
-		return fmt.Errorf("%s: address %s is in use; choose another with %s (port 0 picks a free one)", l.From, l.Address(), l.Change)
+		return &InUseError{l}
 	}
 	return fmt.Errorf("%s: cannot listen on %s: %w", l.From, l.Address(), err)
 }

@@ -41,6 +41,9 @@ func (p *Program) withBrokerFlags(args []string) []string {
 	}
 	// Process 1 is this very command in "docker run IMAGE healthcheck".
 	flags := slices.DeleteFunc(words[program+1:], func(word string) bool { return word == "serve" || word == args[0] })
+	if len(flags) > 0 && flags[0] == config.DevCommand { // elsewhere the word may be a flag's value
+		flags = flags[1:]
+	}
 	return slices.Concat(args, flags)
 }
 

@@ -62,7 +62,10 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	stderr := newOutput(errorOutput)
 	defer stderr.close()
 	c, action, err := config.Load(p.withBrokerFlags(args), env, stdout)
-	unknown := unknownVariables(env)
+	var unknown []string
+	if c == nil || c.Dev == nil {
+		unknown = unknownVariables(env)
+	}
 	if err != nil || action == config.Print { // there is no log then, and a misspelt name may be the cause
 		for _, warning := range unknown {
 			fmt.Fprintf(stderr, "%s: %s\n", p.Name, warning)
@@ -87,6 +90,16 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	stderr.report = func(lines int64) { log.Warn("lines dropped", "lines", lines) }
 	for _, warning := range append(unknown, c.Warnings...) {
 		log.Warn(warning)
+	}
+	if action == config.Serve && c.Dev != nil {
+		if c.Storage == config.StorageLocal {
+			if err := claimDevFolder(c.DataDir); err != nil {
+				return p.Fail(stderr, ExitConfig, err)
+			}
+		}
+		var stop func()
+		signals, stop = signalAtHangup(signals)
+		defer stop()
 	}
 	opens := action == config.CheckData || action == config.InitCluster || action == config.RecoverCluster
 	if opens || action == config.Serve && c.Storage == config.StorageLocal {
@@ -122,7 +135,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	case config.InitCluster, config.RecoverCluster:
 		err = initCluster(p.directory(c, log, stderr), action == config.RecoverCluster, stdout)
 	default:
-		return p.serve(c, log, stderr, signals, env(notifySocket))
+		return p.serve(c, log, stdout, stderr, signals, env(notifySocket))
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitFailed, err)
@@ -179,7 +192,7 @@ type server interface {
 }
 
 // serve runs the broker until the first signal, then drains it; a second signal ends the grace at once (W-37).
-func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, signals <-chan os.Signal, manager string) int {
+func (p *Program) serve(c *config.Config, log *slog.Logger, stdout io.Writer, stderr *output, signals <-chan os.Signal, manager string) int {
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
 	if slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Transport == config.TransportQUIC }) {
@@ -201,6 +214,9 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 		log.Info("stopped")
 		return ExitDone
 	}
+	if err != nil && c.Dev != nil {
+		err = explainForDev(c, err)
+	}
 	if err != nil {
 		return p.Fail(stderr, ExitConfig, err)
 	}
@@ -209,6 +225,11 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	if single, ok := b.(*broker.Broker); ok && p.Started != nil {
 		defer p.Started(single)()
 	}
+	stopDev := func() {}
+	if c.Dev != nil {
+		stopDev = attendDev(c, b.(*broker.Broker), declared, stdout)
+	}
+	defer stopDev()
 	notify(log, manager, notifyReady)
 	shutdown := b.Shutdown
 	if first == nil {
@@ -219,6 +240,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 			return p.Fail(stderr, ExitConfig, err)
 		}
 	}
+	stopDev()
 	if first == replacement {
 		shutdown = b.Replace
 	}

@@ -126,7 +126,7 @@ export class Connection {
   /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
   async lock(signal: AbortSignal): Promise<'open' | 'role' | 'locked' | 'none'> {
     const access = await this.access(signal);
-    if (access.admin_token === 'none') return 'none';
+    if (access.admin_token === 'none') return operates(access) ? 'open' : 'none'; // fitzd dev needs none
     if (this.#tokens.admin === '') return 'locked';
     return access.role === undefined || operates(access) ? 'open' : 'role'; // a leader of release 0.2.0 names no role
   }

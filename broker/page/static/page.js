@@ -7167,7 +7167,7 @@ var Connection = class {
   /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
   async lock(signal) {
     const access = await this.access(signal);
-    if (access.admin_token === "none") return "none";
+    if (access.admin_token === "none") return operates(access) ? "open" : "none";
     if (this.#tokens.admin === "") return "locked";
     return access.role === void 0 || operates(access) ? "open" : "role";
   }

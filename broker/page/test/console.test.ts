@@ -82,6 +82,22 @@ test("a newcomer finds the demo's dead letter, reads why and retries it", async 
   await eventually(() => rows(page, '#clients', 'client', 'sdk'), /[a-z]+-\w{4} \S+\/go/);
 });
 
+test('the console of fitzd dev shows a dead letter and retries it without a token', async (t) => {
+  const world = new World();
+  t.after(() => world.end());
+  await world.dev();
+  const jobs = queue(await world.client());
+  await jobs.send(mail, 'for ada');
+  const [job] = await jobs.receive(mail, { reservationMs: 3_600_000 });
+  await job?.reject('mailbox full');
+  const page = await world.open(browser, `#/jobs?route=${mail}`);
+  await eventually(text(page, '#jobs .inspector'), /Last error\s+mailbox full.*for ada/s);
+  assert.equal(await page.locator('#lock').isVisible(), false);
+  await change(page, 'Retry job', 'Retry job');
+  await eventually(async () => (await jobs.info(mail)).dead, 0n);
+  assert.equal(world.changes.splice(0).length, 1);
+});
+
 test('a queue whose attempts all fail needs attention until its named worker succeeds', async (t) => {
   const world = await startOpen(t);
   const jobs = queue(await world.client({ serviceName: '<b>mailer' }));

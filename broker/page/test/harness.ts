@@ -67,6 +67,17 @@ export class World {
     this.#addresses = JSON.parse(readFileSync(file, 'utf8'));
   }
 
+  /** Starts fitzd dev, on free ports. */
+  async dev(): Promise<void> {
+    const file = join(this.#folder, 'addresses.json');
+    const ports = Object.entries(this.#addresses).map(([name, address]) => `--${name}=${address}`);
+    const flags = ['dev', '--storage=memory', `--addresses-file=${file}`, ...ports];
+    const broker = spawn('../../bin/fitzd', flags, { stdio: ['ignore', 'pipe', 'ignore'] });
+    this.#broker = broker;
+    await this.#read(broker, broker.stdout, /^Fitz is ready/);
+    this.#addresses = JSON.parse(readFileSync(file, 'utf8'));
+  }
+
   /** Starts what ./task up or up:cluster starts, on free ports, and returns the admin token that it prints. */
   async up(kind: 'single' | 'cluster' = 'single'): Promise<string> {
     const place = kind === 'single' ? '--data-dir' : '--cluster';

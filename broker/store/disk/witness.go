@@ -73,6 +73,13 @@ func (e *engine) syncWitness() error {
 	return e.witness.sync()
 }
 
+// FormatError says that the data has a format that this program does not know.
+type FormatError struct{ Found, Latest int }
+
+func (e *FormatError) Error() string {
+	return fmt.Sprintf("the data has format %d, and this fitzd reads format %d; run the fitzd that wrote it, or restore a backup", e.Found, e.Latest)
+}
+
 // readWitness sets e.format. It rejects a format that this program does not know (ST-09).
 func (e *engine) readWitness() (flushed uint64, err error) {
 	name, latest := e.witnessFile(), e.Formats.Latest()
@@ -88,7 +95,7 @@ func (e *engine) readWitness() (flushed uint64, err error) {
 	_, _ = fmt.Sscanf(string(text), "fitz data %d\nflushed %d\n", &version, &flushed) // the comparison below finds what fails
 	switch {
 	case version < 1 || version > latest:
-		return 0, fmt.Errorf("%s: the data has format %d, and this fitzd reads format %d; run the fitzd that wrote it, or restore a backup", name, version, latest)
+		return 0, fmt.Errorf("%s: %w", name, &FormatError{Found: version, Latest: latest})
 	case string(text) != string(witnessText(version, flushed)):
 		return 0, damaged(name, errors.New("wrong checksum"))
 	}

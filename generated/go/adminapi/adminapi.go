@@ -1558,7 +1558,7 @@ type PageAccess struct {
 	AdminToken string `json:"admin_token"`
 	// The name of the request's admin token, if it has one.
 	Name string `json:"name,omitempty"`
-	// That token's role.
+	// That token's role. In fitzd dev, every request has the role admin.
 	Role string `json:"role,omitempty"`
 	// The only family that the token may see and change. Absent if it is for all.
 	Family uint32 `json:"family,omitempty"`

@@ -1,0 +1,39 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// devMark is the file by which fitzd dev knows its own data folder.
+const devMark = "FITZ-DEV"
+
+// claimDevFolder marks a new or empty folder as that of fitzd dev. It rejects any other without the
+// mark, because fitzd dev shows all data without a token and prunes what a contract no longer has.
+func claimDevFolder(dir string) error {
+	mark := filepath.Join(dir, devMark)
+	if _, err := os.Stat(mark); err == nil {
+		return nil
+	}
+	entries, err := os.ReadDir(dir)
+	if len(entries) > 0 {
+		return fmt.Errorf("%s is not from fitzd dev, which never opens the data of another broker; "+
+			"name a new folder with --data-dir, or add --storage memory", dir)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err == nil {
+		err = os.WriteFile(mark, []byte("This folder holds the data of fitzd dev. Delete it to start empty.\n"), 0o600)
+	}
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; name another folder with --data-dir, or add --storage memory", err)
+	}
+	return nil
+}
