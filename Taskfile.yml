@@ -68,7 +68,7 @@ tasks:
       - tools/tasks/up.sh --build
 
   up:
-    desc: Run the broker with the example shop and a demo worker fleet; arguments after -- go to fitzd
+    desc: Run the broker with the example shop and a demo worker fleet; arguments after -- go to fitzd, except --verbose; FITZ_LANGUAGES=all adds workers in the other SDKs
     interactive: true
     cmds:
       - tools/tasks/up.sh {{.CLI_ARGS}}

@@ -20,7 +20,7 @@ func TestUpCluster(t *testing.T) {
 	if !*withCluster {
 		t.Skip("runs with -cluster, in test:full: it needs nine processes, and timely heartbeats between three of them")
 	}
-	s := startWith(t, []string{"--cluster", filepath.Join(t.TempDir(), "cluster")}, nil)
+	s := startWith(t, []string{"--cluster", filepath.Join(t.TempDir(), "cluster"), verboseFlag}, nil)
 	address, admin, _ := strings.Cut(s.find(`^  export FITZ_URL=(.*)$`), " FITZ_ADMIN_URL=")
 	admin, _, _ = strings.Cut(admin, " ") // the admin token follows
 	const leads = `^up     node [abc] leads; to see a failover: kill -9 (\d+)$`

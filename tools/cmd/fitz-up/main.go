@@ -4,6 +4,9 @@
 // Its arguments go to fitzd. It ends everything that it started when it is interrupted, and when the broker ends by
 // itself. A broker that is killed is started again at the same addresses, so that the fleet can be seen to come back.
 //
+// After its description it prints only warnings and what a user has caused. With --verbose it also prints the fleet's
+// events and the broker's log.
+//
 // With --cluster DIR as its first arguments, it runs three nodes whose data is in DIR, and reports each new leader.
 //
 // A worker that ends is reported, together with the command that starts another one, and not started again: what there
@@ -36,7 +39,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/version"
-	"github.com/fitzwire/fitz/tools/internal/demo/fleet"
 )
 
 // demoWorkers are the workers of the fleet that are processes of their own, to be killed.
@@ -90,7 +92,9 @@ func run(ctx context.Context, brokerArgs []string, out io.Writer) (int, error) {
 		return 1, err
 	}
 	defer os.RemoveAll(scratch)
-	up := &stack{bin: bin, scratch: scratch, out: out, brokers: []*broker{{title: "the broker", args: brokerArgs}}}
+	verbose := slices.Contains(brokerArgs, verboseFlag)
+	brokerArgs = slices.DeleteFunc(slices.Clone(brokerArgs), func(arg string) bool { return arg == verboseFlag })
+	up := &stack{bin: bin, scratch: scratch, out: out, verbose: verbose, brokers: []*broker{{title: "the broker", args: brokerArgs}}}
 	up.adminToken, up.tokenFile = newAdminToken(brokerArgs), adminTokenFile(brokerArgs)
 	if len(brokerArgs) >= 2 && brokerArgs[0] == "--cluster" {
 		up.clusterDir = brokerArgs[1]
@@ -109,6 +113,7 @@ type stack struct {
 	adminToken   string // empty if the user's configuration decides
 	tokenFile    string // the user's admin token file, if any
 	out          io.Writer
+	verbose      bool
 	brokers      []*broker
 	demo         *process
 	workers      []*worker
@@ -179,32 +184,9 @@ func (s *stack) run(ctx context.Context) (int, error) {
 		fmt.Fprintln(s.out, "up     no worker in", why)
 	}
 	show := s.fitz(append(demoArgs[:len(demoArgs):len(demoArgs)], "--url", s.url())...)
-	show.Stdout = &summary{out: s.out} // not a terminal, so that it prints lines below the description
+	show.Stdout = s.fleetOutput()
 	s.demo = start(show)
 	return s.watch(ctx, written)
-}
-
-// summary passes on the lines of the demo, except those about single leases, which would push the description off the
-// screen within a second.
-type summary struct {
-	out  io.Writer
-	line []byte // that is not complete yet
-}
-
-func (s *summary) Write(p []byte) (int, error) {
-	for _, b := range p {
-		if s.line = append(s.line, b); b != '\n' {
-			continue
-		}
-		kind, _, _ := strings.Cut(string(s.line), " ")
-		if !slices.Contains([]fleet.Kind{fleet.Taken, fleet.Moved, fleet.Freed}, fleet.Kind(kind)) {
-			if _, err := s.out.Write(s.line); err != nil {
-				return 0, err
-			}
-		}
-		s.line = s.line[:0]
-	}
-	return len(p), nil
 }
 
 // addWorker starts a worker. Program is how people call its program here.
@@ -223,7 +205,8 @@ func (s *stack) fitz(args ...string) *exec.Cmd {
 func (s *stack) startBroker(ctx context.Context, b *broker) error {
 	file := filepath.Join(s.scratch, "addresses.json")
 	defer os.Remove(file) // the next start must not find it
-	args := append([]string{"--addresses-file", file, "--" + settings.SettingStreamRetention.Flag, shopRetention}, b.args...)
+	log, level := s.brokerLog()
+	args := slices.Concat([]string{"--addresses-file", file, "--" + settings.SettingStreamRetention.Flag, shopRetention}, level, b.args)
 	args = append(args, "--"+settings.SettingHTTPApi.Flag)
 	for flag, address := range map[string]string{"--tcp": b.at.TCP, "--http": b.at.HTTP, "--admin": b.at.Admin} {
 		if address != "" {
@@ -231,7 +214,7 @@ func (s *stack) startBroker(ctx context.Context, b *broker) error {
 		}
 	}
 	fitzd := exec.Command(filepath.Join(s.bin, "fitzd"), args...)
-	fitzd.Stdout, fitzd.Env = os.Stderr, s.brokerEnvironment()
+	fitzd.Stdout, fitzd.Stderr, fitzd.Env = os.Stderr, log, s.brokerEnvironment()
 	b.process = start(fitzd)
 	at, err := waitForAddresses(ctx, file, b.process)
 	switch {
@@ -405,8 +388,7 @@ A flow in queue://demo/flow/orders waits there for your approval. Or try in anot
   kill -9 %-39[3]d   # a worker dies and stays away; the others take what it held
   %[4]s
 
-Ctrl-C stops everything. What happens in the fleet:
-`, s.url(), s.fitzName(), s.workers[0].pid(), kill, first.at.Admin, s.tokenExport())
+%[7]s`, s.url(), s.fitzName(), s.workers[0].pid(), kill, first.at.Admin, s.tokenExport(), s.lastLines())
 }
 
 // process is one child in its own process group, so that a terminal's interrupt reaches only this command, which then
@@ -419,7 +401,9 @@ type process struct {
 
 func start(cmd *exec.Cmd) *process {
 	p := &process{cmd: cmd, done: make(chan struct{})}
-	p.cmd.Stderr = os.Stderr
+	if cmd.Stderr == nil {
+		cmd.Stderr = os.Stderr
+	}
 	p.cmd.SysProcAttr = ownGroup()
 	if err := p.cmd.Start(); err != nil {
 		p.err = err

@@ -27,7 +27,7 @@ import (
 
 func TestSummary(t *testing.T) {
 	var out strings.Builder
-	s := &summary{out: &out}
+	s := &lineFilter{out: &out, hides: isAboutOneLease}
 	for _, part := range []string{"joined ada\nta", "ken  00  ada\nmoved  00  ada -> grace\nfreed  00  grace\nle", "ft   ada\nfresh\n"} {
 		fmt.Fprint(s, part)
 	}
@@ -63,7 +63,7 @@ var build = sync.OnceValue(func() error {
 // startUp starts fitz-up beside the other programs, with workers in these languages.
 func startUp(t *testing.T, written ...string) *session {
 	t.Helper()
-	return startWith(t, []string{"--data-dir", t.TempDir()}, written)
+	return startWith(t, []string{"--data-dir", t.TempDir(), verboseFlag}, written)
 }
 
 func startWith(t *testing.T, args, written []string) *session {
@@ -215,6 +215,35 @@ func TestUp(t *testing.T) {
 	s.end()
 	if number, err := strconv.Atoi(again); err != nil || syscall.Kill(number, 0) == nil {
 		t.Errorf("the broker runs on (%v)", err)
+	}
+}
+
+// By default the description is the last output, although the fleet forms and a job becomes a dead letter.
+func TestUpFallsQuiet(t *testing.T) {
+	t.Parallel()
+	s := startWith(t, []string{"--data-dir", t.TempDir()}, nil)
+	client, err := fitz.Connect(t.Context(), s.find(`TCP +(fitz://\S+)`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.find(`^Open (http://\S+/) and unlock it with \w+$`)
+	s.find(`^Ctrl-C`)
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		info, err := client.Queue().Info(t.Context(), mailQueue, nil)
+		if err != nil || time.Now().After(deadline) {
+			t.Fatalf("no dead letter: %v", err)
+		}
+		if info.Dead > 0 {
+			break
+		}
+	}
+	_ = client.Close()
+	s.signal(strconv.Itoa(s.cmd.Process.Pid), syscall.SIGINT)
+	if next := s.find(`^.*$`); next != "stopping" {
+		t.Errorf("after the description: %q", next)
+	}
+	if err := s.cmd.Wait(); err != nil || strings.Contains(s.stderr.String(), "level=") { // the shop warns as it stops
+		t.Errorf("%v: %s", err, s.stderr.String())
 	}
 }
 
