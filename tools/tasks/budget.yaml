@@ -118,8 +118,8 @@ parts:
 # link always counts, as do its own files. Here is what else they ignore; the longest match decides, and without one
 # they ignore nothing.
 packages:
-  - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, tools/internal/, tools/cmd/fleet/,
-      tools/cmd/soak/, tools/cmd/fuzzall/, tools/cmd/fitz-up/]
+  - below: [broker/, fitztest/, generated/go/, sdk-templates/go/, internal/cron/, internal/deploy/, tools/internal/,
+      tools/cmd/fleet/, tools/cmd/soak/, tools/cmd/fuzzall/, tools/cmd/fitz-up/]
     ignores: *not-go
     reads: [docs/reference/logs.md]
   - {below: [broker/cmd/fitzd/], ignores: *not-go, reads: [docs/operating/certificates.md, docs/operating/vault.md]}

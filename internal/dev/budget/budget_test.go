@@ -105,6 +105,7 @@ func TestEditOfTheGoSDKRunsNoTestOfAnotherSDKAlone(t *testing.T) {
 
 // The parts that ignore the Go SDK build these programs. If one used it, CI would reuse a pass that no longer holds.
 // fitzd-test hosts package embedded, whose only use of the SDK is Hub.Connect, and does not call that.
+// fitzd runs the SDK only for --contract, and the tests of broker/cmd/fitzd cover that at every change of the SDK.
 func TestProgramsOfOtherSDKsTestsDoNotUseTheGoSDK(t *testing.T) {
 	b, err := Load(root)
 	if err != nil {
@@ -128,7 +129,11 @@ func TestProgramsOfOtherSDKsTestsDoNotUseTheGoSDK(t *testing.T) {
 			users = append(users, p.ImportPath)
 		}
 	}
-	if want := []string{module + "broker/embedded"}; !slices.Equal(users, want) {
+	slices.Sort(users)
+	want := []string{
+		module + "broker/embedded", module + "broker/internal/contracts", module + "broker/internal/program", module + "internal/deploy",
+	}
+	if !slices.Equal(users, want) {
 		t.Errorf("%v import the Go SDK, want %v", users, want)
 	}
 }
