@@ -23,7 +23,7 @@ import (
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
-var fitzdCommands = []string{"check", "cluster", "completion", "healthcheck", "key", "kubernetes", "man", "restore", "salvage", "serve", "version"}
+var fitzdCommands = []string{"check", "cluster", "completion", "dev", "healthcheck", "key", "kubernetes", "man", "restore", "salvage", "serve", "version"}
 
 // everyFlag are the flags of the settings and the few others, from the tables that the command line is made of.
 func everyFlag() []string {
