@@ -19,6 +19,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/contracts"
 	"github.com/fitzwire/fitz/broker/internal/kubernetes"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
@@ -63,7 +64,10 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	stderr := newOutput(errorOutput)
 	defer stderr.close()
 	c, action, err := config.Load(p.withBrokerFlags(args), env, stdout)
-	unknown := unknownVariables(env)
+	var unknown []string
+	if c == nil || c.Dev == nil {
+		unknown = unknownVariables(env)
+	}
 	if err != nil || action == config.Print { // there is no log then, and a misspelt name may be the cause
 		for _, warning := range unknown {
 			fmt.Fprintf(stderr, "%s: %s\n", p.Name, warning)
@@ -93,6 +97,16 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	}
 	if action == config.Serve {
 		p.logDerived(log, c, machine)
+	}
+	if action == config.Serve && c.Dev != nil {
+		if c.Storage == config.StorageLocal {
+			if err := claimDevFolder(c.DataDir); err != nil {
+				return p.Fail(stderr, ExitConfig, err)
+			}
+		}
+		var stop func()
+		signals, stop = signalAtHangup(signals)
+		defer stop()
 	}
 	opens := action == config.CheckData || action == config.InitCluster || action == config.RecoverCluster
 	if opens || action == config.Serve && c.Storage == config.StorageLocal {
@@ -128,7 +142,7 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	case config.InitCluster, config.RecoverCluster:
 		err = initCluster(p.directory(c, log, stderr), action == config.RecoverCluster, stdout)
 	default:
-		return p.serve(c, log, stderr, signals, env(notifySocket))
+		return p.serve(c, log, stdout, stderr, signals, env(notifySocket))
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitFailed, err)
@@ -168,7 +182,8 @@ func (p *Program) check(c *config.Config, log *slog.Logger, stderr io.Writer) in
 	if err == nil {
 		_, linksErr := nodeTLS(c, log, secrets, nil)
 		options := append([]broker.Option{broker.WithLog(log), broker.WithVault(secrets)}, p.Options...)
-		err = errors.Join(linksErr, broker.Check(c, options...))
+		_, contractsErr := contracts.Load(c, log)
+		err = errors.Join(linksErr, contractsErr, broker.Check(c, options...))
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitConfig, err)
@@ -184,7 +199,7 @@ type server interface {
 }
 
 // serve runs the broker until the first signal, then drains it; a second signal ends the grace at once (W-37).
-func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, signals <-chan os.Signal, manager string) int {
+func (p *Program) serve(c *config.Config, log *slog.Logger, stdout io.Writer, stderr *output, signals <-chan os.Signal, manager string) int {
 	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
 	signal.Ignore(syscall.SIGPIPE)
 	if slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Transport == config.TransportQUIC }) {
@@ -194,12 +209,20 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	options := append([]broker.Option{
 		broker.WithLog(log), broker.WithDroppedLines(stderr.droppedLines), broker.WithHistory(), broker.WithQUIC(quic.Listen),
 	}, p.Options...)
+	declared, err := contracts.Load(c, log)
+	if err != nil {
+		return p.Fail(stderr, ExitConfig, err)
+	}
+	options = append(options, declared.Options()...)
 	b, first, err := start(signals, func(ctx context.Context) (server, error) {
 		return openServer(ctx, c, dir, manager, options)
 	})
 	if errors.Is(err, context.Canceled) {
 		log.Info("stopped")
 		return ExitDone
+	}
+	if err != nil && c.Dev != nil {
+		err = explainForDev(c, err)
 	}
 	if err != nil {
 		return p.Fail(stderr, ExitConfig, err)
@@ -209,6 +232,11 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 	if single, ok := b.(*broker.Broker); ok && p.Started != nil {
 		defer p.Started(single)()
 	}
+	stopDev := func() {}
+	if c.Dev != nil {
+		stopDev = attendDev(c, b.(*broker.Broker), declared, stdout)
+	}
+	defer stopDev()
 	notify(log, manager, notifyReady)
 	shutdown := b.Shutdown
 	if first == nil {
@@ -219,6 +247,7 @@ func (p *Program) serve(c *config.Config, log *slog.Logger, stderr *output, sign
 			return p.Fail(stderr, ExitConfig, err)
 		}
 	}
+	stopDev()
 	if first == replacement {
 		shutdown = b.Replace
 	}
