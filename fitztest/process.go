@@ -17,6 +17,7 @@ import (
 
 const (
 	binaryVariable = "FITZ_BROKER_BINARY"
+	installAdvice  = `"uv tool install fitzwire-broker" installs it`
 	startTimeout   = time.Minute
 	startPoll      = 10 * time.Millisecond
 )
@@ -34,6 +35,8 @@ type BrokerProcess struct {
 // StartProcess starts fitzd with the given extra arguments, waits until it accepts connections, and stops it when the
 // test ends. The program is the one that FITZ_BROKER_BINARY names, or else fitzd on PATH. It inherits no FITZ_*
 // variable. StartProcess fails the test if there is no such program. Do not call it in a testing/synctest bubble.
+//
+// With --contract=FILE it applies that contract before it returns, and fails the test if the contract is invalid.
 //
 // With --unix=PATH the broker listens on that socket and on no port. It exits when this process does, however that ends.
 func StartProcess(tb testing.TB, args ...string) *BrokerProcess {
@@ -74,7 +77,8 @@ func startProcess(folder string, args []string) (*BrokerProcess, error) {
 	command.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "FITZ_") })
 	command.Stderr = log
 	if err := command.Start(); err != nil {
-		return nil, fmt.Errorf("cannot run %s: put fitzd on PATH or set %s to its path: %w", binary, binaryVariable, err)
+		return nil, fmt.Errorf("cannot run %s: put fitzd on PATH or set %s to its path; %s (%w)",
+			binary, binaryVariable, installAdvice, err)
 	}
 	p := &BrokerProcess{command: command, exited: make(chan struct{})}
 	go func() {

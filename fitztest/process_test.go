@@ -37,7 +37,40 @@ func startFailure(t *testing.T, args ...string) string {
 func TestMissingBrokerBinaryIsOneLine(t *testing.T) {
 	t.Setenv("FITZ_BROKER_BINARY", "")
 	t.Setenv("PATH", t.TempDir())
-	if why := startFailure(t); !strings.Contains(why, "put fitzd on PATH or set FITZ_BROKER_BINARY") || strings.Contains(why, "\n") {
+	why := startFailure(t)
+	if !strings.Contains(why, "put fitzd on PATH or set FITZ_BROKER_BINARY") ||
+		!strings.Contains(why, "uv tool install fitzwire-broker") || strings.Contains(why, "\n") {
+		t.Error(why)
+	}
+}
+
+func TestBrokerProcessAppliesAContract(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds programs")
+	}
+	binary, err := testtool.Build("broker/cmd/fitzd")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("FITZ_BROKER_BINARY", binary)
+	const contract = `contract: app
+format: 1
+types: {Job: {type: object, properties: {to: {type: string}}}}
+queues: {jobs: {route: "queue://a/b/c", job: Job, policy: {max_attempts: 5}}}
+`
+	file := filepath.Join(t.TempDir(), "app.yaml")
+	if err := os.WriteFile(file, []byte(contract), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	client, err := fitz.Connect(t.Context(), fitztest.StartProcess(t, "--contract="+file).URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if info, err := client.Queue().Info(t.Context(), "queue://a/b/c", nil); err != nil || info.Policy.MaxAttempts != 5 {
+		t.Errorf("%+v, %v", info.Policy, err)
+	}
+	if why := startFailure(t, "--contract=missing.yaml"); !strings.Contains(why, "missing.yaml") {
 		t.Error(why)
 	}
 }

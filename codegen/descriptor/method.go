@@ -172,6 +172,10 @@ func (v *Value) Choices() (off, on *model.EnumValue) {
 	return off, on
 }
 
+// IsID reports whether the value is an opaque 64-bit number, such as a job's ID. JSON and URLs carry it as a decimal
+// string, which the SDKs of dynamic languages accept in its place.
+func (v *Value) IsID() bool { return v.Shape == Integer && v.Field.Type == "u64" && v.Role == "opaque" }
+
 // HasBytes reports whether the value is or contains bytes.
 func (v *Value) HasBytes() bool {
 	return v.Shape == Bytes || v.Elem != nil && v.Elem.HasBytes() || v.Type != nil && v.Type.HasBytes()

@@ -76,6 +76,9 @@ func (f *file) annotation(v *descriptor.Value, at position) string {
 		typ = f.use("collections.abc", "Mapping") + "[str, str]"
 	default:
 		typ = f.typeOf(v.Field)
+		if v.IsID() && at == asParameter {
+			typ += " | str"
+		}
 	}
 	if v.Nullable {
 		typ += " | None"
@@ -276,6 +279,9 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 // encode returns the expression that checks the public value x and converts it to its wire form.
 func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	d, name := v.Owner.Domain, quoted(v.Name)
+	if v.IsID() {
+		return fmt.Sprintf("%s(%s, %s)", f.helper(".._core.method", "encode_id"), name, x)
+	}
 	switch v.Shape {
 	case descriptor.Switch:
 		off, on := v.Choices()

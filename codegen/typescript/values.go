@@ -19,6 +19,9 @@ const (
 
 // publicType returns the type of a value that is present.
 func (f *file) publicType(v *descriptor.Value, at position) string {
+	if v.IsID() && at == asInput {
+		return "bigint | string"
+	}
 	switch v.Shape {
 	case descriptor.Switch:
 		return "boolean"
@@ -34,7 +37,7 @@ func (f *file) publicType(v *descriptor.Value, at position) string {
 		return f.structType(v.Type, at)
 	case descriptor.Sequence:
 		item := f.publicType(v.Elem, at)
-		if item == string(asInput) {
+		if strings.Contains(item, " | ") {
 			item = "(" + item + ")"
 		}
 		return "readonly " + item + "[]"
@@ -55,7 +58,30 @@ func (f *file) structType(t *descriptor.Type, at position) string {
 	if len(t.Omittable()) > 0 && at == asOutput {
 		name = "Required<" + name + ">"
 	}
+	if at == asInput {
+		return withStringIDs(name, t)
+	}
 	return name
+}
+
+// withStringIDs widens the type of a struct that a caller gives, so that its IDs may be strings. The struct's own
+// declaration keeps bigint, for the programs that read it.
+func withStringIDs(name string, t *descriptor.Type) string {
+	var keys, members []string
+	for _, v := range t.Fields {
+		if !v.IsID() {
+			continue
+		}
+		member := publicName(v)
+		if v.Omittable {
+			member += "?"
+		}
+		keys, members = append(keys, quoted(publicName(v))), append(members, "readonly "+member+": bigint | string")
+	}
+	if len(keys) == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s | (Omit<%[1]s, %s> & { %s })", name, strings.Join(keys, " | "), strings.Join(members, "; "))
 }
 
 // wire imports a type of the codec under a name that cannot collide with its public form.
@@ -143,7 +169,7 @@ func (f *file) publicEnum(t *descriptor.Type) {
 }
 
 func (f *file) encoder(t *descriptor.Type) {
-	parameters, open, end := "v: "+source.Pascal(t.Name), "{", "}"
+	parameters, open, end := "v: "+withStringIDs(source.Pascal(t.Name), t), "{", "}"
 	if t.NamesErrors() {
 		parameters += ", operation: " + f.useType("./names.js", "OperationName")
 	}
@@ -221,6 +247,9 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	name := quoted(publicName(v))
 	helper := func(function string, arguments ...string) string {
 		return f.use("../core/method.js", function) + "(" + strings.Join(arguments, ", ") + ")"
+	}
+	if v.IsID() {
+		return helper("encodeId", name, x)
 	}
 	switch v.Shape {
 	case descriptor.Switch:

@@ -56,6 +56,7 @@ parts:
   - {task: "contracts:typescript", minutes: 1.5, holds: [contracts], ignores: *not-typescript-or-go,
     reads: [conformance/contracts/]}
   - {task: "conformance:browser", minutes: 0.5, holds: [conformance], ignores: *not-typescript}
+  - {task: "test:frameworks", minutes: 1.5, ignores: *not-typescript}
   - {task: "check:reference", minutes: 0.5, ignores: *not-typescript}
   - {task: "page:test", minutes: 2, holds: [page], ignores: *not-typescript-or-go}
 

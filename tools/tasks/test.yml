@@ -261,6 +261,20 @@ tasks:
         {{.VENV}}/bin/python -m pyright --pythonpath {{.VENV}}/bin/python --project {{.PROJECT}}
         PYTHONPATH=src {{.VENV}}/bin/python -m pytest -ra test/test_django.py {{.CLI_ARGS}}
 
+  test:frameworks:
+    desc: Build and run the Express and Next.js programs of the guide to web frameworks
+    cmds:
+      - |
+        for program in node npm; do
+          if ! command -v "$program" >/dev/null; then
+            echo "left out: the Express and Next.js programs: $program not found"
+            if [ "$CI" = true ]; then exit 1; fi
+            exit 0
+          fi
+        done
+        go run ./tools/cmd/sdktest --build typescript
+        node --test --test-timeout=600000 sdk-templates/typescript/dist/test/frameworks.js
+
   test:adapters:
     desc: Test the Go adapters for Watermill and OpenTelemetry, with the short form of Watermill's suite
     cmds:

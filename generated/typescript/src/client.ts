@@ -65,7 +65,7 @@ export class Client implements AsyncDisposable {
   readonly #engine: Engine; // private, because JSON.stringify and console.log would show its token
   readonly #runUntilSignal: SignalHandler | undefined;
 
-  /** Clients are made by `connect`. @internal */
+  /** Clients are made by `connect` and `lazyClient`. @internal */
   constructor(platform: Platform, url: string | undefined, options: ConnectOptions, runUntilSignal?: SignalHandler) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
     this.#engine = new Engine(platform, url, options, { leave, barrier });

@@ -34,6 +34,11 @@ export async function leave(engine: Engine, session: Session, graceMs: number, r
 /** Finishes the work of a client, and closes it. When the signal aborts, what still runs is abandoned. */
 export async function drain(engine: Engine, signal: AbortSignal | undefined): Promise<void> {
   engine.service(Holders).excuseCaller();
+  if (engine.opening !== undefined) {
+    // A lazy client's first calls are in flight too. They are sent in the turn in which the session opens.
+    await orAbort(engine.opening, signal).catch(() => {});
+    await new Promise<void>(nextTurn);
+  }
   if (engine.latest !== undefined) engine.latest.taking = false;
   // Workers come first, because handlers may need the client.
   const drained = workersOf(engine).map((worker) => worker.drain());

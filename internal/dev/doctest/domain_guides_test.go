@@ -60,6 +60,8 @@ func TestGuidesShowEveryLanguage(t *testing.T) {
 	}
 	checkSnippets(t, "docs/guides/celery.md", "python", "python")
 	checkSnippets(t, "docs/guides/sql-transactions.md", "python", "python")
+	checkSnippets(t, "docs/guides/web-frameworks.md", "python", "python")
+	checkSnippets(t, "docs/guides/web-frameworks.md", "ts", "typescript")
 	checkSnippets(t, readme, "python", "python")
 }
 
@@ -68,7 +70,7 @@ func unindented(text string) string { return strings.Join(strings.Fields(text), 
 
 func checkSnippets(t *testing.T, page, language, sdk string) {
 	t.Helper()
-	examples := regexp.MustCompile(`sdk-templates/`+sdk+`/examples/[^)]+`).FindAllString(read(t, page), -1)
+	examples := regexp.MustCompile(`sdk-templates/`+sdk+`/(examples|frameworks)/[^)]+`).FindAllString(read(t, page), -1)
 	shown := guideBlocks(t, page, language)
 	if len(examples) == 0 || len(shown) == 0 {
 		t.Fatalf("%s has no example in %s", page, sdk)

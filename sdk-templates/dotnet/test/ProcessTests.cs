@@ -21,9 +21,36 @@ public sealed class ProcessTests
     {
         var error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start($"{RealBroker.Binary}-missing"));
         Assert.Matches("^cannot run .*: put fitzd on PATH or set FITZ_BROKER_BINARY .*$", error.Message);
+        Assert.Contains("uv tool install fitzwire-broker", error.Message, StringComparison.Ordinal);
         error = Assert.Throws<InvalidOperationException>(
             () => BrokerProcess.Start(RealBroker.Binary, ["--no-such-flag"]));
         Assert.Contains("unknown flag --no-such-flag", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task AContractIsAppliedBeforeTheStartReturns()
+    {
+        const string Contract = """
+            contract: app
+            format: 1
+            types: {Job: {type: object, properties: {to: {type: string}}}}
+            queues: {jobs: {route: "queue://a/b/c", job: Job, policy: {max_attempts: 5}}}
+            """;
+        string file = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid()}.yaml");
+        await File.WriteAllTextAsync(file, Contract);
+        try
+        {
+            using var broker = BrokerProcess.Start(RealBroker.Binary, ["--contract", file]);
+            await using FitzClient client = await FitzClient.ConnectAsync(new FitzClientOptions { Url = broker.Url });
+            Assert.Equal(5, (long)(await client.Queue.InfoAsync(Jobs)).Policy.MaxAttempts);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+        var error = Assert.Throws<InvalidOperationException>(
+            () => BrokerProcess.Start(RealBroker.Binary, ["--contract", file]));
+        Assert.Contains(Path.GetFileName(file), error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

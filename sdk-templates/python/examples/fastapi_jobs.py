@@ -1,12 +1,14 @@
-"""A FastAPI app that starts a typed job, and shows its progress, result or failure: `fastapi run fastapi_jobs.py`.
+"""A FastAPI app that starts a typed job, and shows its progress, result or failure: `uvicorn fastapi_jobs:app`.
 
 The worker runs in the same process here. In production, call `consume` in a program of its own.
 """
 
+import logging
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 
-from fastapi import FastAPI, HTTPException
+from fastapi import FastAPI, HTTPException, Request
+from fastapi.responses import JSONResponse
 from pydantic import BaseModel
 
 import fitzwire
@@ -59,11 +61,14 @@ async def start(report: Report) -> str:
 
 
 @app.get("/reports/{id}")
-async def show(id: int, wait: int = 0) -> Status:
-    try:
-        job = await app.state.reports.wait(id, wait)
-    except fitzwire.ConfigError as error:  # a negative id, for example
-        raise HTTPException(422, error.text) from error
+async def show(id: str, wait: int = 0) -> Status:
+    job = await app.state.reports.wait(id, wait)
     if job.state == "unknown":
         raise HTTPException(404)
     return Status(state=job.state, progress=job.progress, result=job.result, error=job.last_error)
+
+
+@app.exception_handler(fitzwire.FitzError)
+async def failed(_: Request, error: fitzwire.FitzError) -> JSONResponse:
+    logging.error("%s", error)
+    return JSONResponse({"error": error.code}, 422 if isinstance(error, fitzwire.ConfigError) else 503)

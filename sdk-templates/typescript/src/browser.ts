@@ -25,6 +25,21 @@ export async function connect(url: string, options: ConnectOptions = {}): Promis
   return client;
 }
 
+/**
+ * Returns a client that connects on first use, so that a module which creates it loads without a broker, as in
+ * `next build`. It takes the url and options of `connect`, and throws `config.invalid` if they are malformed.
+ *
+ * Until it has connected, calls share one attempt at a time and reject with its error, such as `conn.refused`. The next
+ * call tries again. With `waitForBroker` they wait for the request timeout instead. Once connected, it is like any
+ * other client. Before that its state is `connecting`, and while no call waits it keeps no process alive.
+ */
+export function lazyClient(url: string, options: Omit<ConnectOptions, 'signal'> = {}): Client {
+  const client = new Client(platform, url, options);
+  checkOptions<ConnectOptions, keyof ConnectOptions>(options, connectOptions, client.engine);
+  client.engine.startLazily();
+  return client;
+}
+
 const platform = {
   dial: async (address, receiver, options) =>
     openWebSocket(new WebSocket(address.url) as unknown as Socket, receiver, options),

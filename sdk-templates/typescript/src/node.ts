@@ -47,6 +47,26 @@ export interface NodeConnectOptions extends ConnectOptions {
  * token, and `conn.refused` when there is no session.
  */
 export async function connect(url?: string, options: NodeConnectOptions = {}): Promise<Client> {
+  const client = newClient(url, options);
+  await client.engine.start();
+  return client;
+}
+
+/**
+ * Returns a client that connects on first use, so that a module which creates it loads without a broker, as in
+ * `next build`. It takes the url and options of `connect`, and throws `config.invalid` if they are malformed.
+ *
+ * Until it has connected, calls share one attempt at a time and reject with its error, such as `conn.refused`. The next
+ * call tries again. With `waitForBroker` they wait for the request timeout instead. Once connected, it is like any
+ * other client. Before that its state is `connecting`, and while no call waits it keeps no process alive.
+ */
+export function lazyClient(url?: string, options: Omit<NodeConnectOptions, 'signal'> = {}): Client {
+  const client = newClient(url, options);
+  client.engine.startLazily();
+  return client;
+}
+
+function newClient(url: string | undefined, options: NodeConnectOptions): Client {
   const { tokenFile, tls, ...rest } = options;
   if (tokenFile !== undefined && rest.token !== undefined) throw invalid('give token or tokenFile, not both');
   const file = tokenFile ?? (process.env[tokenFileEnv] || undefined);
@@ -65,7 +85,6 @@ export async function connect(url?: string, options: NodeConnectOptions = {}): P
   checkOptions(options, [...connectOptions, 'tokenFile', 'tls'], client.engine);
   if (tls !== undefined) checkOptions(tls, ['caFile', 'serverName', 'certFile', 'keyFile', 'options'], client.engine);
   reportAtExit(client.engine);
-  await client.engine.start();
   return client;
 }
 

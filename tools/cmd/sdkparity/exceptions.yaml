@@ -111,7 +111,11 @@
   only: {typescript: [acquire_options.allow_throttled_renewal, hold_options.allow_throttled_renewal]}
 
 - why: Only JavaScript's JSON has no form for a 64-bit integer, so its results either convert it or leave it to a replacer.
-  only: {typescript: [connect_options.keep_big_ints]}
+  only: {typescript: [connect_options.keep_big_ints, json_safe]}
+
+- why: JavaScript's web frameworks load a program's modules while they build it. Python's blocking client has the option
+    lazy, and the other languages connect in main.
+  only: {typescript: [lazy_client]}
 
 - why: TLS is set up as on the platform; in Python an SSLContext loads all files.
   only:

@@ -13,6 +13,7 @@ use crate::base::clock::random;
 use crate::generated::defaults::SCHEME;
 
 const BINARY_VARIABLE: &str = "FITZ_BROKER_BINARY";
+const INSTALL_ADVICE: &str = "\"uv tool install fitzwire-broker\" installs it";
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL: Duration = Duration::from_millis(10);
 
@@ -31,6 +32,8 @@ pub struct BrokerProcess {
 impl BrokerProcess {
     /// Starts the program that the environment variable `FITZ_BROKER_BINARY` names, else `fitzd` on `PATH`, with
     /// further arguments. It blocks until the broker accepts connections. The broker inherits no `FITZ_*` variable.
+    ///
+    /// With the argument `--contract=FILE` it applies that contract before it returns.
     ///
     /// # Errors
     ///
@@ -116,7 +119,7 @@ fn spawn(binary: &Path, args: &[&str], private: bool, folder: &Path) -> Result<C
         command.env_remove(name);
     }
     command.stdin(Stdio::piped()).stderr(File::create(folder.join("log"))?).spawn().map_err(|error| {
-        let advice = format!("put fitzd on PATH or set {BINARY_VARIABLE} to its path");
+        let advice = format!("put fitzd on PATH or set {BINARY_VARIABLE} to its path; {INSTALL_ADVICE}");
         Error::new(error.kind(), format!("cannot run {}: {advice} ({error})", binary.display()))
     })
 }

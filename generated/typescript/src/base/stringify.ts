@@ -16,6 +16,16 @@ export function toJSON(this: object): object {
   return Object.fromEntries(fields.map(([key, { value }]) => [key, jsonOf(value)]));
 }
 
+/**
+ * Returns a value as plain JSON data, with each bigint as a decimal string. `JSON.stringify` throws for a bigint outside
+ * the SDK's own results. Every call that takes a job's ID takes that string too.
+ *
+ *     return Response.json(jsonSafe({ id: await jobs.send(job) }));
+ */
+export function jsonSafe(value: unknown): unknown {
+  return JSON.parse(JSON.stringify({ value }, (_, one) => (typeof one === 'bigint' ? String(one) : one))).value;
+}
+
 const hidden = { value: toJSON, configurable: true, writable: true };
 
 /** The client that a result comes from. */

@@ -20,6 +20,7 @@ import type { OperationName } from '../gen/names.js';
 import type { Goaway } from '../gen/session.js';
 import { endpointOf, parseAddresses, type Target } from './address.js';
 import { type Place, race } from './dial.js';
+import { FirstUse, type Waiter } from './first_use.js';
 import { type ConnectOptions, checkServiceName, checkToken, type Limits, limitsOf } from './options.js';
 import type { Platform } from './platform.js';
 import type { Service, ServiceType } from './service.js';
@@ -89,6 +90,7 @@ export class Engine {
   #reached: Place | undefined; // of the latest session
   #closed: FitzError | undefined; // why no new call begins any more
   #running: Promise<void> | undefined;
+  #firstUse: FirstUse | undefined; // until a lazy client has its first session
   #queued = 0; // requests that wait to be sent
   #queuedBytes = 0;
   #asking: Promise<string> | undefined; // while the source of tokens runs
@@ -152,6 +154,43 @@ export class Engine {
     }
   }
 
+  /** Is `start` that leaves the first session to the first call that needs it. */
+  startLazily(): void {
+    if (this.options.signal !== undefined) throw invalid('a lazy client takes no signal: pass it to each call');
+    const open = this.#openFirst.bind(this);
+    this.#firstUse = new FirstUse(this.clock, open, (failures) => this.#redialDelay(this.#status.reason, failures));
+  }
+
+  /** Makes one attempt at the first session of a lazy client. */
+  async #openFirst(failures: number): Promise<void> {
+    let session: Session;
+    try {
+      if (this.life.aborted) return;
+      session = await this.#dial();
+    } catch (error) {
+      if (this.life.aborted) return;
+      this.#dialFailed(error, failures);
+      throw error;
+    }
+    if (this.closing !== undefined) return session.leave(this.#closed);
+    this.#firstUse = undefined;
+    this.#open(session);
+    this.#running = this.#run(session);
+  }
+
+  /**
+   * Has a lazy client connect, until the returned function is called. `failed` gets the error of each attempt, unless
+   * the client waits for its broker.
+   */
+  demand(failed?: Waiter): (() => void) | undefined {
+    return this.#firstUse?.join(this.options.waitForBroker ? undefined : failed);
+  }
+
+  /** A lazy client's attempt at its first session, while it is in flight. It never rejects. */
+  get opening(): Promise<void> | undefined {
+    return this.#firstUse?.attempt;
+  }
+
   /** Keeps a session until the client is closed. */
   async #run(session: Session): Promise<void> {
     let previous = session.lifetime;
@@ -208,9 +247,7 @@ export class Engine {
   /** Opens a session after a failure, however many attempts it takes. */
   async #redial(reason: unknown, failures: number): Promise<Session> {
     for (; ; failures++) {
-      // After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not at once.
-      const refused = codeOf(reason) === 'auth.rejected';
-      const delay = refused ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
+      const delay = this.#redialDelay(reason, failures);
       const leftMs = Math.min(...Array.from(this.services.values(), (service) => service.timeLeftMs?.() ?? Infinity));
       await sleep(this.clock, Math.min(delay, Math.max(leftMs / redialFraction, redialMinMs)), this.life);
       try {
@@ -218,10 +255,20 @@ export class Engine {
       } catch (error) {
         if (this.life.aborted) throw error;
         reason = error;
-        this.event({ name: 'fitz.connect_failed', error, count: failures + 1 });
-        this.setStatus({ state: this.#status.state, reason });
+        this.#dialFailed(error, failures);
       }
     }
+  }
+
+  #redialDelay(reason: unknown, failures: number): number {
+    // After a refused token the delay is longer: keys rotate, clocks heal and permissions are granted, but not at once.
+    const refused = codeOf(reason) === 'auth.rejected';
+    return refused ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
+  }
+
+  #dialFailed(error: unknown, failures: number): void {
+    this.event({ name: 'fitz.connect_failed', error, count: failures + 1 });
+    this.setStatus({ state: this.#status.state, reason: error });
   }
 
   /** Returns the delay before an attempt, counted from 0. Half of it is random. */
@@ -237,7 +284,7 @@ export class Engine {
 
   /** Opens the session that carries transfers. Without a ticket it asks the token source. */
   dialSecond(tickets: TicketSource): Promise<Session> {
-    return this.#dial(tickets);
+    return this.#firstUse === undefined ? this.#dial(tickets) : this.ready().then(() => this.#dial(tickets));
   }
 
   /** Opens a session, within the connect timeout. */
@@ -349,9 +396,12 @@ export class Engine {
 
   // Calls.
 
-  /** Reports whether the broker of the latest session has a capability. */
+  /**
+   * Reports whether the broker of the latest session has a capability. A lazy client expects every capability of its
+   * first broker. If one is missing, the session rejects the request, as it does after a reconnect to an older broker.
+   */
   offers(capability: bigint): boolean {
-    return this.#latest?.offers(capability) ?? false;
+    return this.#latest?.offers(capability) ?? this.#firstUse !== undefined;
   }
 
   /** Throws unless the broker of the latest session has a capability. */
@@ -402,19 +452,32 @@ export class Engine {
     const late = new AbortController();
     const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
     const stopSignal = onAbort(signal, () => late.abort());
+    let refusal: unknown;
+    const stopDemand = this.demand((error) => {
+      refusal = error;
+      late.abort();
+    });
     try {
       for (;;) {
         if (this.#closed !== undefined) throw this.#closed;
         if (this.usable !== undefined) return this.usable;
         if (signal?.aborted) throw signal.reason;
-        if (late.signal.aborted) throw failure('request.timeout', 'no session', undefined, 'rejected');
+        if (late.signal.aborted) throw refusal ?? this.noSession();
         await this.changed(late.signal);
       }
     } finally {
       stopTimer();
       stopSignal();
+      stopDemand?.();
       leave();
     }
+  }
+
+  /** Returns the error of a call that has waited in vain. It says why a lazy client has not connected yet. */
+  noSession(): FitzError {
+    const cause = this.#firstUse && this.#status.reason;
+    const why = cause instanceof FitzError ? `: ${cause.message}` : '';
+    return failure('request.timeout', `no session${why}`, cause, 'rejected');
   }
 
   /** Waits until there may be another session, or until the signal aborts. */
@@ -422,8 +485,10 @@ export class Engine {
     const turn = new Deferred<void>();
     this.#waiting.add(turn);
     const stop = onAbort(signal, () => turn.resolve());
+    const stopDemand = this.demand();
     await turn.promise;
     this.#waiting.delete(turn);
+    stopDemand?.();
     stop();
   }
 
@@ -562,6 +627,6 @@ export class Engine {
   /** Aborts `life`. Fulfilled when the engine has stopped connecting, which needs the end of its session. */
   stop(reason: FitzError): Promise<void> | undefined {
     this.#life.abort(reason);
-    return this.#running;
+    return this.#running ?? this.opening;
   }
 }

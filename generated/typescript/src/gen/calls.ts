@@ -238,7 +238,7 @@ function showLeaseInfo(r: LeaseInfo): unknown {
 }
 
 /** Reads a QueueParent from the form that the driver protocol gives it. */
-export function parseQueueParent(v: Values): QueueParent {
+export function parseQueueParent(v: Values): QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) {
   return { route: v['route'] as string, id: BigInt(String(v['id'])), step: v['step'] as string, };
 }
 

@@ -8,6 +8,7 @@ import {
   decodeInstant,
   decodeWord,
   encodeFraction,
+  encodeId,
   encodeInstant,
   encodePairs,
   encodeSeconds,
@@ -108,11 +109,11 @@ export interface QueueParent {
 }
 
 /** @internal */
-export function encodeQueueParent(v: QueueParent): Wire_QueueParent {
+export function encodeQueueParent(v: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string })): Wire_QueueParent {
   checkOptions(v, ['route', 'id', 'step']);
   return {
     route: v.route,
-    id: v.id,
+    id: encodeId('id', v.id),
     step: v.step,
   };
 }
@@ -1023,7 +1024,7 @@ export interface SendOptions extends CallOptions {
    * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
    * it fails with conn.unsupported if the broker lacks the capability flows.
    */
-  readonly parent?: QueueParent | undefined;
+  readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
    * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
@@ -1129,7 +1130,7 @@ export interface QueueSubmitOptions extends CallOptions {
    * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
    * it fails with conn.unsupported if the broker lacks the capability flows.
    */
-  readonly parent?: QueueParent | undefined;
+  readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
    * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
@@ -1168,7 +1169,7 @@ export interface SendManyOptions extends CallOptions {
    * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
    * it fails with conn.unsupported if the broker lacks the capability flows.
    */
-  readonly parent?: QueueParent | undefined;
+  readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
    * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
@@ -1205,7 +1206,7 @@ export interface QueueSubmitManyOptions extends CallOptions {
    * returned. It needs consume access to the parent's queue, and excludes key and unique. The default is unset. Setting
    * it fails with conn.unsupported if the broker lacks the capability flows.
    */
-  readonly parent?: QueueParent | undefined;
+  readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /**
    * Dead and cancelled jobs of the step count as ended, instead of making the waiting job a dead letter. The default is
    * false. Setting it fails with conn.unsupported if the broker lacks the capability flows.
@@ -1635,11 +1636,11 @@ export class QueueMethods {
    * route: The queue.
    * messageId: The ID that sending returned.
    */
-  async cancel(route: string, messageId: bigint, options: QueueCancelOptions = {}): Promise<void> {
+  async cancel(route: string, messageId: bigint | string, options: QueueCancelOptions = {}): Promise<void> {
     checkOptions(options, ['force', 'freeSlot', 'signal'], this.#engine);
     const $request = (): QueueRemoveRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       force: options.force === undefined ? undefined : unlessZero(options.force),
       freeSlot: options.freeSlot === undefined ? undefined : unlessZero(options.freeSlot),
     });
@@ -1654,11 +1655,11 @@ export class QueueMethods {
    * route: The queue.
    * messageId: The ID of the message.
    */
-  async readBody(route: string, messageId: bigint, options: QueueReadBodyOptions = {}): Promise<Uint8Array> {
+  async readBody(route: string, messageId: bigint | string, options: QueueReadBodyOptions = {}): Promise<Uint8Array> {
     checkOptions(options, ['signal'], this.#engine);
     const $request = (): QueueReadBodyRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
     });
     const $r = await askBody(this.#engine, queueReadBody, route, $request, options.signal, ($r) => $r.files);
     return $r.body;
@@ -1748,11 +1749,11 @@ export class QueueMethods {
    * route: The queue.
    * messageId: The ID that sending returned.
    */
-  async get(route: string, messageId: bigint, options: QueueGetOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
+  async get(route: string, messageId: bigint | string, options: QueueGetOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
     checkOptions(options, ['signal'], this.#engine);
     const $request = (): QueueGetRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
     });
     const $r = await ask(this.#engine, queueGet, route, $request, options.signal);
     return decodeQueueJobRecord(this.#engine, $r.record);
@@ -1772,11 +1773,11 @@ export class QueueMethods {
    * waitMs: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
    * (queue_job_wait_ms_max).
    */
-  async wait(route: string, messageId: bigint, waitMs: number, options: QueueWaitOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
+  async wait(route: string, messageId: bigint | string, waitMs: number, options: QueueWaitOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
     checkOptions(options, ['knownForMs', 'signal'], this.#engine);
     const $request = (): QueueWaitRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       wait: BigInt(units('waitMs', waitMs, 1)),
       knownFor: options.knownForMs === undefined ? undefined : unlessZero(BigInt(units('knownForMs', options.knownForMs, 1))),
     });
@@ -1850,11 +1851,11 @@ export class QueueMethods {
    * route: The queue.
    * messageId: The ID that sending returned.
    */
-  async reschedule(route: string, messageId: bigint, options: QueueRescheduleOptions = {}): Promise<void> {
+  async reschedule(route: string, messageId: bigint | string, options: QueueRescheduleOptions = {}): Promise<void> {
     checkOptions(options, ['delayMs', 'runAt', 'endWait', 'signal'], this.#engine);
     const $request = (): QueueRescheduleRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       delay: options.delayMs === undefined ? undefined : unlessZero(BigInt(units('delayMs', options.delayMs, 1))),
       runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
       endWait: options.endWait === undefined ? undefined : unlessZero(options.endWait),
@@ -1871,11 +1872,11 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    * priority: Jobs with a higher priority are delivered first. The range is -100 to 100 (queue_priority_max).
    */
-  async setPriority(route: string, messageId: bigint, priority: number, options: QueueSetPriorityOptions = {}): Promise<void> {
+  async setPriority(route: string, messageId: bigint | string, priority: number, options: QueueSetPriorityOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
     const $request = (): QueueSetPriorityRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       priority: priority,
     });
     await ask(this.#engine, queueSetPriority, route, $request, options.signal);
@@ -1889,11 +1890,11 @@ export class QueueMethods {
    * route: The queue.
    * messageId: The ID that sending returned.
    */
-  async deadLetter(route: string, messageId: bigint, options: QueueDeadLetterOptions = {}): Promise<void> {
+  async deadLetter(route: string, messageId: bigint | string, options: QueueDeadLetterOptions = {}): Promise<void> {
     checkOptions(options, ['reason', 'signal'], this.#engine);
     const $request = (): QueueDeadLetterRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       reason: options.reason === undefined ? undefined : unlessZero(options.reason),
     });
     await ask(this.#engine, queueDeadLetter, route, $request, options.signal);
@@ -1975,11 +1976,11 @@ export class QueueMethods {
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    * value: The value. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
    */
-  async setStep(route: string, messageId: bigint, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
+  async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
     checkOptions(options, ['signal'], this.#engine);
     const $request = (): QueueSetStepRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       name: name,
       value: copyOf(value, 'value'),
     });
@@ -1995,11 +1996,11 @@ export class QueueMethods {
    * route: The job's queue.
    * messageId: The ID of the job.
    */
-  steps(route: string, messageId: bigint, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
+  steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
     checkOptions(options, ['name', 'signal'], this.#engine);
     const $request = (): QueueStepsRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       name: options.name === undefined ? undefined : unlessZero(options.name),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
@@ -2021,11 +2022,11 @@ export class QueueMethods {
    * messageId: The ID of the job.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
-  stepJobs(route: string, messageId: bigint, name: string, options: QueueStepJobsOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
+  stepJobs(route: string, messageId: bigint | string, name: string, options: QueueStepJobsOptions = {}): AsyncIterableIterator<QueueStepJob<Uint8Array>> {
     checkOptions(options, ['signal'], this.#engine);
     const $request = (): QueueStepJobsRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       name: name,
     });
     return paged(this.#engine, queueStepJobs, route, $request, options.signal, {
@@ -2047,11 +2048,11 @@ export class QueueMethods {
    * name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    * value: The value, as JSON or plain text. It may be empty. The limit is 16384 bytes (queue_result_bytes_max).
    */
-  async signal(route: string, messageId: bigint, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
+  async signal(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
     checkOptions(options, ['key', 'signal'], this.#engine);
     const $request = (): QueueSignalRequest => ({
       route: route,
-      messageId: messageId,
+      messageId: encodeId('messageId', messageId),
       name: name,
       value: copyOf(value, 'value'),
       key: options.key === undefined ? undefined : unlessZero(options.key),

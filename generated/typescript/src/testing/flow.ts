@@ -36,7 +36,7 @@ type JobRecord = Required<QueueJobRecord<Uint8Array>>;
 export async function runFlow(
   client: Client,
   route: string,
-  id: bigint,
+  id: bigint | string,
   options: RunFlowOptions = {},
 ): Promise<Required<QueueJobRecord<Uint8Array>>> {
   checkOptions(options, ['signals', 'until', 'timeoutMs']);

@@ -2,8 +2,9 @@
 
 import { checkOptions } from '../core/unknown.js';
 import { scheme } from '../gen/defaults.js';
+import { binaryVariable, findBinary } from './binary.js';
 
-const binaryVariable = 'FITZ_BROKER_BINARY';
+const usualContract = 'fitz.contract.yaml';
 const startTimeoutMs = 60_000;
 const startPollMs = 10;
 
@@ -21,13 +22,34 @@ function socketUrl(path: string): string {
 
 /** How a BrokerProcess is started. */
 export interface BrokerProcessOptions {
-  /** Path of fitzd. The default is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. */
+  /**
+   * Path of fitzd. The default is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH, else the program
+   * in the package `@fitzwire/broker`.
+   */
   readonly binary?: string;
+  /**
+   * Path of a contract file, which is applied before `start` resolves. The default is none, with a warning if the
+   * working directory contains `fitz.contract.yaml`. An empty string means none, without the warning.
+   */
+  readonly contract?: string;
   /**
    * Further arguments for fitzd, such as `--limit=queue_attempts_max=3`. With `--unix=PATH` the broker listens on that
    * socket and on no port.
    */
   readonly args?: readonly string[];
+}
+
+let warnedOfContract = false;
+
+/** Returns the flag for a contract. Without one it warns once if the project's contract would be ignored. */
+function contractArguments({ contract, args = [] }: BrokerProcessOptions): string[] {
+  if (contract) return [`--contract=${contract}`];
+  const chosen = contract !== undefined || args.some((arg) => /^--contract(=|$)/.test(arg));
+  if (!chosen && !warnedOfContract && process.getBuiltinModule('node:fs').existsSync(usualContract)) {
+    warnedOfContract = true;
+    console.warn(`fitz: BrokerProcess does not apply ${usualContract}: pass it as the option contract, or '' for none`);
+  }
+  return [];
 }
 
 /**
@@ -55,19 +77,19 @@ export class BrokerProcess implements AsyncDisposable {
    * missing, or with its log if it does not start.
    */
   static async start(options: BrokerProcessOptions = {}): Promise<BrokerProcess> {
-    checkOptions(options, ['binary', 'args']);
+    checkOptions(options, ['binary', 'contract', 'args']);
     // Static imports would keep the rest of the test kit out of browser bundles.
     const { spawn } = process.getBuiltinModule('node:child_process');
     const fs = process.getBuiltinModule('node:fs');
     const { tmpdir } = process.getBuiltinModule('node:os');
     const { join } = process.getBuiltinModule('node:path');
 
-    const binary = options.binary ?? (process.env[binaryVariable] || 'fitzd');
+    const binary = options.binary ?? (await findBinary());
     const folder = fs.mkdtempSync(join(tmpdir(), 'fitzd-'));
     const [addresses, log] = [join(folder, 'addresses.json'), join(folder, 'log')];
     const port = options.args?.some((arg) => /^--unix(=|$)/.test(arg)) ? 'off' : '127.0.0.1:0';
     const common = [`--tcp=${port}`, `--http=${port}`, '--admin=off', '--storage=memory', '--exit-with-stdin'];
-    const args = [...common, `--addresses-file=${addresses}`, ...(options.args ?? [])];
+    const args = [...common, `--addresses-file=${addresses}`, ...contractArguments(options), ...(options.args ?? [])];
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('FITZ_')));
     const output = fs.openSync(log, 'w');
     const child = spawn(binary, args, { env, stdio: ['pipe', 'ignore', output] });

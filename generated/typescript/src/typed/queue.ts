@@ -135,7 +135,7 @@ export class TypedQueue<T, R = unknown> {
   }
 
   /** Returns the state, progress and result of a job. */
-  async get(messageId: bigint, options: QueueGetOptions = {}): Promise<TypedJobRecord<R>> {
+  async get(messageId: bigint | string, options: QueueGetOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.get', await this.#queues.get(this.route, messageId, options));
   }
 
@@ -145,7 +145,7 @@ export class TypedQueue<T, R = unknown> {
   }
 
   /** Is `get` that waits until the job is completed, cancelled, dead or unknown, or until `waitMs` have passed. */
-  async wait(messageId: bigint, waitMs: number, options: QueueWaitOptions = {}): Promise<TypedJobRecord<R>> {
+  async wait(messageId: bigint | string, waitMs: number, options: QueueWaitOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.wait', await this.#queues.wait(this.route, messageId, waitMs, options));
   }
 
@@ -154,7 +154,7 @@ export class TypedQueue<T, R = unknown> {
    * with that name, in the order of sending. Without a key, calling again sends a second signal.
    */
   async signal<V>(
-    messageId: bigint,
+    messageId: bigint | string,
     name: string,
     value: V,
     options: TypedSignalOptions<V> = {},
@@ -169,7 +169,7 @@ export class TypedQueue<T, R = unknown> {
 
   /** Sets a step's value, which is unchecked JSON unless the options have a type. The first value is kept. */
   async setStep<V>(
-    messageId: bigint,
+    messageId: bigint | string,
     name: string,
     value: V,
     options: TypedStepOptions<V> = {},

@@ -8,7 +8,7 @@ mod unix;
 use std::time::Duration;
 
 use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
-use fitzwire::{AcquireOptions, Code, ConnectOptions, ReceiveOptions, Retry, SendOptions};
+use fitzwire::{AcquireOptions, Code, ConnectOptions, QueueInfoOptions, ReceiveOptions, Retry, SendOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -21,8 +21,25 @@ const JOBS: &str = "queue://a/b/c";
 fn a_missing_broker_is_one_line_and_a_failing_one_shows_its_log() {
     let missing = BrokerProcess::start_binary(BINARY.with_extension("missing"), &[]).unwrap_err().to_string();
     assert!(missing.contains("put fitzd on PATH or set FITZ_BROKER_BINARY") && !missing.contains('\n'), "{missing}");
+    assert!(missing.contains("uv tool install fitzwire-broker"), "{missing}");
     let failing = BrokerProcess::start_binary(&*BINARY, &["--no-such-flag"]).unwrap_err().to_string();
     assert!(failing.contains("unknown flag --no-such-flag"), "{failing}");
+}
+
+#[tokio::test]
+async fn a_contract_is_applied_before_the_start_returns() {
+    let contract = r#"contract: app
+format: 1
+types: {Job: {type: object, properties: {to: {type: string}}}}
+queues: {jobs: {route: "queue://a/b/c", job: Job, policy: {max_attempts: 5}}}
+"#;
+    let file = concat!(env!("CARGO_TARGET_TMPDIR"), "/kit.contract.yaml");
+    std::fs::write(file, contract).unwrap();
+    let broker = BrokerProcess::start_binary(&*BINARY, &["--contract", file]).unwrap();
+    let client = fitzwire::connect(broker.url()).await.unwrap();
+    assert_eq!(client.queue().info(JOBS, QueueInfoOptions::default()).await.unwrap().policy.max_attempts, 5);
+    let missing = BrokerProcess::start_binary(&*BINARY, &["--contract=missing.yaml"]).unwrap_err().to_string();
+    assert!(missing.contains("missing.yaml"), "{missing}");
 }
 
 #[tokio::test]

@@ -54,7 +54,7 @@ export interface CommitSendOptions {
    */
   readonly after?: readonly number[] | undefined;
   /** Makes the job a child, from a message's `asParent`. Sends with the same parent form one step. */
-  readonly parent?: QueueParent | undefined;
+  readonly parent?: QueueParent | (Omit<QueueParent, 'id'> & { readonly id: bigint | string }) | undefined;
   /** Counts dead and cancelled jobs of either step as ended. By default the waiting job dies too. */
   readonly allowFailure?: boolean | undefined;
 }

@@ -1,6 +1,7 @@
 // What generated methods are made of: one request, and conversions between public and wire values.
 
 import { checkSubject, invalid, named } from '../base/failures.js';
+import { quote } from '../base/logging.js';
 import type { Operation } from '../base/operation.js';
 import type { OperationName } from '../gen/names.js';
 import type { Engine } from './engine.js';
@@ -52,6 +53,15 @@ export function unlessZero<T extends number | bigint | boolean | { readonly leng
 export function bigintOf(name: string, value: bigint): bigint {
   if (typeof value === 'bigint' && BigInt.asUintN(64, value) === value) return value;
   throw invalid(`${name} must be a bigint from 0 to 2^64 - 1`);
+}
+
+/** Returns an ID that is given as a bigint, or as the decimal string that JSON or a URL has made of it. */
+export function encodeId(name: string, id: bigint | string): bigint {
+  // BigInt alone would take '', ' 7' and '0x7'.
+  const value = typeof id === 'string' && /^\d{1,20}$/.test(id) ? BigInt(id) : id;
+  if (typeof value === 'bigint' && BigInt.asUintN(64, value) === value) return value;
+  const given = typeof id === 'string' ? quote(id.slice(0, 40)) : typeof id === 'bigint' ? id : `of type ${typeof id}`;
+  throw invalid(`${name} must be an ID: a bigint from 0 to 2^64 - 1 or its decimal string, not ${given}`);
 }
 
 /** Is `bigintOf` for an option that may be unset. */

@@ -123,14 +123,17 @@ export class Window {
     };
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
-      const why = engine.usable === undefined ? 'no session' : 'earlier messages are not confirmed';
-      giveUp(excess ? overloaded() : failure('request.timeout', why, undefined, 'rejected'));
+      if (excess) giveUp(overloaded());
+      else if (engine.usable === undefined) giveUp(engine.noSession());
+      else giveUp(failure('request.timeout', 'earlier messages are not confirmed', undefined, 'rejected'));
     });
+    const stopDemand = engine.demand(giveUp);
     try {
       await sent.promise;
     } finally {
       stopTimer();
       stopSignal();
+      stopDemand?.();
       leave();
     }
   }

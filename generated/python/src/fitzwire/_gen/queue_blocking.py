@@ -242,7 +242,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size, group=group))
 
-    def cancel(self, route: str, message_id: int, *, force: bool | None = False, free_slot: bool | None = False) -> None:
+    def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -260,7 +260,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force, free_slot=free_slot))
 
-    def read_body(self, route: str, message_id: int) -> bytes:
+    def read_body(self, route: str, message_id: int | str) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -342,7 +342,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only, free_slots=free_slots))
 
-    def get(self, route: str, message_id: int) -> QueueJobRecord:
+    def get(self, route: str, message_id: int | str) -> QueueJobRecord:
         """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
         queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported
         if the broker lacks the capability job_control.
@@ -352,7 +352,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.get(route=route, message_id=message_id))
 
-    def wait(self, route: str, message_id: int, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
+    def wait(self, route: str, message_id: int | str, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
         returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
         has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
@@ -408,7 +408,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.cancel_group(route=route, group=group, force=force, free_slots=free_slots))
 
-    def reschedule(self, route: str, message_id: int, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
+    def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
         conn.unsupported if the broker lacks the capability job_steering.
@@ -425,7 +425,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.reschedule(route=route, message_id=message_id, delay=delay, run_at=run_at, end_wait=end_wait))
 
-    def set_priority(self, route: str, message_id: int, priority: int) -> None:
+    def set_priority(self, route: str, message_id: int | str, priority: int) -> None:
         """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -436,7 +436,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_priority(route=route, message_id=message_id, priority=priority))
 
-    def dead_letter(self, route: str, message_id: int, *, reason: str | None = "") -> None:
+    def dead_letter(self, route: str, message_id: int | str, *, reason: str | None = "") -> None:
         """Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be
         retried later. It fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -491,7 +491,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.stopped_groups(route=route))
 
-    def set_step(self, route: str, message_id: int, name: str, value: Data) -> QueueStepValue:
+    def set_step(self, route: str, message_id: int | str, name: str, value: Data) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
         conn.unsupported if the broker lacks the capability flows.
@@ -504,7 +504,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value))
 
-    def steps(self, route: str, message_id: int, *, name: str | None = "") -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "") -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -518,7 +518,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name))
 
-    def step_jobs(self, route: str, message_id: int, name: str) -> Items[QueueStepJob]:
+    def step_jobs(self, route: str, message_id: int | str, name: str) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
         such step. It needs await access to their queues, which write access includes. Each page is read at another
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
@@ -531,7 +531,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.step_jobs(route=route, message_id=message_id, name=name))
 
-    def signal(self, route: str, message_id: int, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
+    def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
         the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
         conn.unsupported if the broker lacks the capability flow_scope.

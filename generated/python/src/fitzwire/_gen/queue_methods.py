@@ -19,6 +19,7 @@ from .._core.method import (
     decode_instant as _decode_instant,
     decode_word as _decode_word,
     encode_duration as _encode_duration,
+    encode_id as _encode_id,
     encode_instant as _encode_instant,
     encode_items as _encode_items,
     encode_pairs as _encode_pairs,
@@ -127,7 +128,7 @@ def encode_queue_parent(operation: Named, v: QueueParent) -> WireQueueParent:
     _check_type("parent", v, QueueParent)
     return WireQueueParent(
         route=v.route,
-        id=v.id,
+        id=_encode_id("id", v.id),
         step=v.step,
     )
 
@@ -1313,7 +1314,7 @@ class QueueMethods:
             for _one in _page.messages:
                 yield _queue_message_info_decode(_one)
 
-    async def cancel(self, route: str, message_id: int, *, force: bool | None = False, free_slot: bool | None = False) -> None:
+    async def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
         reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
         the capability jobs.
@@ -1332,13 +1333,13 @@ class QueueMethods:
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 force=force or None,
                 free_slot=free_slot or None,
             )
         await self._engine.ask(QUEUE_REMOVE, _request)
 
-    async def read_body(self, route: str, message_id: int) -> bytes:
+    async def read_body(self, route: str, message_id: int | str) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1349,7 +1350,7 @@ class QueueMethods:
         with _naming(QUEUE_READ_BODY, route):
             _request = WireQueueReadBodyRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
             )
         _reply = await _ask_body(self._engine, QUEUE_READ_BODY, _request)
         return _reply.body
@@ -1460,7 +1461,7 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_PURGE, _request)
         return _reply.count
 
-    async def get(self, route: str, message_id: int) -> QueueJobRecord:
+    async def get(self, route: str, message_id: int | str) -> QueueJobRecord:
         """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
         queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported
         if the broker lacks the capability job_control.
@@ -1471,12 +1472,12 @@ class QueueMethods:
         with _naming(QUEUE_GET, route):
             _request = WireQueueGetRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
             )
         _reply = await self._engine.ask(QUEUE_GET, _request)
         return _queue_job_record_decode(_reply.record)
 
-    async def wait(self, route: str, message_id: int, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
+    async def wait(self, route: str, message_id: int | str, wait: Seconds | timedelta, *, known_for: Seconds | timedelta | None = 0) -> QueueJobRecord:
         """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
         returns the record in its present state. It outlasts lost connections and restarts of the broker. A job that
         has finished before the call is known while it is among the family's latest 8,192 endings (queue_endings_max)
@@ -1497,7 +1498,7 @@ class QueueMethods:
         with _naming(QUEUE_WAIT, route):
             _request = WireQueueWaitRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 wait=_encode_duration("wait", wait, 1),
                 known_for=_encode_duration("known_for", (0 if known_for is None else known_for), 1) or None,
             )
@@ -1562,7 +1563,7 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_CANCEL_GROUP, _request)
         return _reply.count
 
-    async def reschedule(self, route: str, message_id: int, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
+    async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits. It fails with
         conn.unsupported if the broker lacks the capability job_steering.
@@ -1580,14 +1581,14 @@ class QueueMethods:
         with _naming(QUEUE_RESCHEDULE, route):
             _request = WireQueueRescheduleRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 delay=_encode_duration("delay", (0 if delay is None else delay), 1) or None,
                 run_at=None if run_at is None else _encode_instant("run_at", run_at),
                 end_wait=end_wait or None,
             )
         await self._engine.ask(QUEUE_RESCHEDULE, _request)
 
-    async def set_priority(self, route: str, message_id: int, priority: int) -> None:
+    async def set_priority(self, route: str, message_id: int | str, priority: int) -> None:
         """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group. It
         fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1599,12 +1600,12 @@ class QueueMethods:
         with _naming(QUEUE_SET_PRIORITY, route):
             _request = WireQueueSetPriorityRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 priority=priority,
             )
         await self._engine.ask(QUEUE_SET_PRIORITY, _request)
 
-    async def dead_letter(self, route: str, message_id: int, *, reason: str | None = "") -> None:
+    async def dead_letter(self, route: str, message_id: int | str, *, reason: str | None = "") -> None:
         """Makes a waiting job a dead letter, and returns once that is durable. Unlike a cancelled job, it can be
         retried later. It fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1617,7 +1618,7 @@ class QueueMethods:
         with _naming(QUEUE_DEAD_LETTER, route):
             _request = WireQueueDeadLetterRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 reason=reason or None,
             )
         await self._engine.ask(QUEUE_DEAD_LETTER, _request)
@@ -1687,7 +1688,7 @@ class QueueMethods:
             )
         return _queue_stopped_groups_decode(await self._engine.ask(QUEUE_STOPPED_GROUPS, _request))
 
-    async def set_step(self, route: str, message_id: int, name: str, value: Data) -> QueueStepValue:
+    async def set_step(self, route: str, message_id: int | str, name: str, value: Data) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again. It fails with
         conn.unsupported if the broker lacks the capability flows.
@@ -1701,13 +1702,13 @@ class QueueMethods:
         with _naming(QUEUE_SET_STEP, route):
             _request = WireQueueSetStepRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 name=name,
                 value=_bytes_of(value, "value"),
             )
         return _queue_step_value_decode(await _ask_resending(self._engine, QUEUE_SET_STEP, _request))
 
-    async def steps(self, route: str, message_id: int, *, name: str | None = "") -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "") -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability
@@ -1722,7 +1723,7 @@ class QueueMethods:
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 name=name or None,
             )
         async for _page in Pages(
@@ -1736,7 +1737,7 @@ class QueueMethods:
             for _one in _page.steps:
                 yield _queue_step_decode(_one)
 
-    async def step_jobs(self, route: str, message_id: int, name: str) -> AsyncGenerator[QueueStepJob, None]:
+    async def step_jobs(self, route: str, message_id: int | str, name: str) -> AsyncGenerator[QueueStepJob, None]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
         such step. It needs await access to their queues, which write access includes. Each page is read at another
         moment. It requests each page when the iteration reaches it, and stops at the first error. It fails with
@@ -1750,7 +1751,7 @@ class QueueMethods:
         with _naming(QUEUE_STEP_JOBS, route):
             _request = WireQueueStepJobsRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 name=name,
             )
         async for _page in Pages(
@@ -1764,7 +1765,7 @@ class QueueMethods:
             for _one in _page.jobs:
                 yield _queue_step_job_decode(_one)
 
-    async def signal(self, route: str, message_id: int, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
+    async def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
         the order of sending, and may precede it. Without a key, calling again sends a second signal. It fails with
         conn.unsupported if the broker lacks the capability flow_scope.
@@ -1780,7 +1781,7 @@ class QueueMethods:
         with _naming(QUEUE_SIGNAL, route):
             _request = WireQueueSignalRequest(
                 route=route,
-                message_id=message_id,
+                message_id=_encode_id("message_id", message_id),
                 name=name,
                 value=_bytes_of(value, "value"),
                 key=key or None,

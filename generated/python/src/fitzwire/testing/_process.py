@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
+import shutil
 import subprocess
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
+from importlib import import_module
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, Self
@@ -16,6 +19,8 @@ from urllib.parse import quote
 from .._gen.defaults import SCHEME
 
 BINARY_VARIABLE: Final = "FITZ_BROKER_BINARY"
+BROKER_MODULE: Final = "fitzwire_broker"
+USUAL_CONTRACT: Final = "fitz.contract.yaml"
 START_TIMEOUT: Final = 60
 START_POLL: Final = 0.01
 
@@ -36,19 +41,30 @@ class BrokerProcess:
     websocket_url: str
     """Address of the WebSocket listener, or empty without one."""
 
-    def __init__(self, *, binary: str | os.PathLike[str] | None = None, args: Sequence[str] | None = ()) -> None:
+    def __init__(
+        self,
+        *,
+        binary: str | os.PathLike[str] | None = None,
+        contract: str | os.PathLike[str] | None = None,
+        args: Sequence[str] | None = (),
+    ) -> None:
         """Starts fitzd with further arguments, and blocks until it accepts connections.
 
         With `--unix=PATH` among them the broker listens on that socket and on no port.
 
-        The default binary is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. It inherits no `FITZ_*`
-        variable. Raises RuntimeError if the program is missing, or with its log if it does not start.
+        The default binary is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH, else the program in the
+        package fitzwire-broker. It inherits no `FITZ_*` variable. Raises RuntimeError if the program is missing, or
+        with its log if it does not start.
+
+        contract: Path of a contract file, which is applied before this returns. The default is none, with a logged
+        warning if the working directory contains `fitz.contract.yaml`. An empty string means none, without the warning.
         """
-        program = os.fspath(binary or os.environ.get(BINARY_VARIABLE) or "fitzd")
+        program = os.fspath(binary or find_binary())
+        args = with_contract(contract, list(args or ()))
         with ExitStack() as cleanup:
             folder = Path(cleanup.enter_context(TemporaryDirectory(prefix="fitzd-")))
             addresses, log = folder / "addresses.json", folder / "log"
-            process = spawn(program, [f"--addresses-file={addresses}", *(args or ())], log)
+            process = spawn(program, [f"--addresses-file={addresses}", *args], log)
             cleanup.enter_context(process)  # closes its standard input, and waits
             cleanup.callback(process.kill)
             late = time.monotonic() + START_TIMEOUT
@@ -73,6 +89,32 @@ class BrokerProcess:
 
     def __exit__(self, *_: object) -> None:
         self.stop()
+
+
+def find_binary() -> str:
+    """Returns the program that FITZ_BROKER_BINARY names, else fitzd on PATH, else that of fitzwire-broker."""
+    if found := os.environ.get(BINARY_VARIABLE) or shutil.which("fitzd"):
+        return found
+    try:
+        return import_module(BROKER_MODULE).find_fitzd()
+    except ModuleNotFoundError as error:
+        if error.name != BROKER_MODULE:
+            raise
+        others = f"put fitzd on PATH or set {BINARY_VARIABLE} to its path"
+        raise RuntimeError(f'cannot run fitzd: install it with "pip install fitzwire-broker", {others}') from None
+    except FileNotFoundError as error:  # it names the cure
+        raise RuntimeError(f"cannot run fitzd: {error}") from None
+
+
+def with_contract(contract: str | os.PathLike[str] | None, args: list[str]) -> list[str]:
+    """Adds the flag for a contract. Without one it warns if the project's contract would be ignored."""
+    if contract:
+        return [f"--contract={os.fspath(contract)}", *args]
+    chosen = contract is not None or any(arg.partition("=")[0] == "--contract" for arg in args)
+    if not chosen and Path(USUAL_CONTRACT).exists():
+        advice = "pass it as contract, or name it in pytest's setting fitz_contract"
+        logging.getLogger("fitzwire").warning("BrokerProcess does not apply %s: %s", USUAL_CONTRACT, advice)
+    return args
 
 
 def spawn(program: str, args: Sequence[str], log: Path) -> subprocess.Popen[bytes]:

@@ -106,7 +106,7 @@ class Queue(QueueBase[Client, T, R]):
         deliver = async_handler(handler, self._payload, self._result, self._reject_undecodable)
         return self._client.queue.consume(self.route, deliver, **options)
 
-    async def get(self, message_id: int) -> Job[R]:
+    async def get(self, message_id: int | str) -> Job[R]:
         """Returns the state, progress and result of a job."""
         return self._job(await self._client.queue.get(self.route, message_id))
 
@@ -114,19 +114,19 @@ class Queue(QueueBase[Client, T, R]):
         """Returns the record of the job that `fitzwire.QueueClient.get_unique` finds by its unique key."""
         return self._job(await self._client.queue.get_unique(self.route, unique))
 
-    async def wait(self, message_id: int, wait: _options.Duration) -> Job[R]:
+    async def wait(self, message_id: int | str, wait: _options.Duration) -> Job[R]:
         """Returns a job's record when the job has finished, or in its present state when the wait is over."""
         return self._job(await self._client.queue.wait(self.route, message_id, wait))
 
     async def set_step(
-        self, message_id: int, name: str, value: S, kind: Kind[S] | None = None
+        self, message_id: int | str, name: str, value: S, kind: Kind[S] | None = None
     ) -> fitzwire.QueueStepValue:
         """Signals a job with a value of a type, or by default of JSON's own types. The first value is kept."""
         body = StepPayload(kind, self.route, name).encode(value)
         return await self._client.queue.set_step(self.route, message_id, name, body)
 
     async def signal(
-        self, message_id: int, name: str, value: S, type: Kind[S] | None = None, *, key: str | None = ""
+        self, message_id: int | str, name: str, value: S, type: Kind[S] | None = None, *, key: str | None = ""
     ) -> fitzwire.QueueSignalReceipt:
         """Sends a signal for a job's next `Flow.wait` with that name. With a key, calling again is a duplicate.
 

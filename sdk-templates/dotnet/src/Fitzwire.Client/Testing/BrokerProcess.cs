@@ -15,6 +15,7 @@ namespace Fitzwire.Testing;
 public sealed class BrokerProcess : IDisposable
 {
     private const string BinaryVariable = "FITZ_BROKER_BINARY";
+    private const string InstallAdvice = "\"uv tool install fitzwire-broker\" installs it";
     private const int LogLinesMax = 100;
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StartPoll = TimeSpan.FromMilliseconds(10);
@@ -68,7 +69,10 @@ public sealed class BrokerProcess : IDisposable
 
     /// <summary>Starts a broker as the constructor does, with another program or further arguments.</summary>
     /// <param name="binary">Path of fitzd. The default is FITZ_BROKER_BINARY, else <c>fitzd</c> on PATH.</param>
-    /// <param name="args">Further arguments for fitzd, such as <c>--limit=queue_attempts_max=3</c>.</param>
+    /// <param name="args">
+    /// Further arguments for fitzd, such as <c>--limit=queue_attempts_max=3</c>. With <c>--contract=FILE</c> it applies
+    /// that contract before it returns.
+    /// </param>
     /// <exception cref="InvalidOperationException">The program is missing or does not start.</exception>
     public static BrokerProcess Start(string? binary = null, IEnumerable<string>? args = null) =>
         new(binary, args ?? []);
@@ -106,7 +110,7 @@ public sealed class BrokerProcess : IDisposable
         }
         catch (Win32Exception error)
         {
-            string advice = $"put fitzd on PATH or set {BinaryVariable} to its path";
+            string advice = $"put fitzd on PATH or set {BinaryVariable} to its path; {InstallAdvice}";
             string why = new Win32Exception(error.NativeErrorCode).Message;
             throw new InvalidOperationException($"cannot run {binary}: {advice} ({why})");
         }

@@ -14,6 +14,7 @@ from .._base.codec import Refusal
 from .._base.error import FitzError, changed
 from .._base.failures import invalid, naming, refused, violation
 from .._core.engine import Engine
+from .._core.method import encode_id
 from .._core.options import check_number, check_type
 from .._core.session import Session, check, encode
 from .._core.window import Data, bytes_of
@@ -196,7 +197,8 @@ class Commit:
                 values["after"] = tuple(check_number("an index of after", one, 0, None) for one in after) or None
             if parent is not None:
                 check_type("parent", parent, QueueParent)
-                values["parent"] = wire.CommitParent(route=parent.route, id=parent.id, step=parent.step)
+                parent_id = encode_id("id", parent.id)
+                values["parent"] = wire.CommitParent(route=parent.route, id=parent_id, step=parent.step)
             return self._add(wire.CommitPartSend(route=route, allow_failure=allow_failure or None, **values))
 
     def attach(self, attachment: Attachment) -> Self:

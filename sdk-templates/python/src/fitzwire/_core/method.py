@@ -35,6 +35,16 @@ U64_MAX: Final = (1 << 64) - 1
 LAST_INSTANT_MS: Final = (datetime.max.replace(tzinfo=UTC) - EPOCH) // MILLISECOND
 
 
+def encode_id(name: str, value: int | str) -> int:
+    """Returns an ID that is given as a number, or as the decimal string that JSON or a URL has made of it."""
+    if not isinstance(value, str):
+        return value  # the codec checks it
+    # int alone would take " 7", "1_0" and the digits of other scripts.
+    if value.isascii() and value.isdigit() and len(value) <= len(str(U64_MAX)) and int(value) <= U64_MAX:
+        return int(value)
+    raise invalid(f"{name} must be an ID: an int from 0 to 2^64 - 1 or its decimal string, not {value[:40]!r}")
+
+
 def encode_duration(name: str, value: Seconds | timedelta, unit_ms: int) -> int:
     """Returns a duration in the unit of its field, without rounding."""
     if value == 0:  # the default, for every entry of a batch

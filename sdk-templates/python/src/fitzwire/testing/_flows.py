@@ -14,7 +14,7 @@ from .._base.clock import Seconds
 from .._base.error import FitzError
 from .._base.failures import failure, named
 from .._client import Client
-from .._core.method import SECOND_MS, encode_items
+from .._core.method import SECOND_MS, encode_id, encode_items
 from .._core.options import check_span
 from .._gen.bounds import QUEUE_JOB_WAIT_MS_MAX
 from .._gen.defaults import FLOW_TEST_POLL, FLOW_TEST_SKIP_MIN, FLOW_TEST_TIMEOUT
@@ -29,7 +29,7 @@ COUNT: Final = re.compile(r"#\d+$")
 async def run_flow(
     client: Client,
     route: str,
-    message_id: int,
+    message_id: int | str,
     *,
     signals: Mapping[str, Iterable[object]] | None = None,
     until: str | None = None,
@@ -45,6 +45,7 @@ async def run_flow(
     timeout: When it raises TimeoutError with each job's state, awaited step and last error. The default is 30 s.
     """
     limit = check_span("timeout", FLOW_TEST_TIMEOUT if timeout is None else timeout, QUEUE_JOB_WAIT_MS_MAX / SECOND_MS)
+    message_id = encode_id("message_id", message_id)
     driver = Driver(client, route, signals or {})
     # One wait from the start, because a job without keep_finished leaves no record.
     ending = asyncio.create_task(client.queue.wait(route, message_id, ceil(limit * SECOND_MS) / SECOND_MS))

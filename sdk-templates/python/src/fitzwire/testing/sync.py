@@ -17,7 +17,7 @@ __all__ = ["run_flow"]
 def run_flow(
     client: Client,
     route: str,
-    message_id: int,
+    message_id: int | str,
     *,
     signals: Mapping[str, Iterable[object]] | None = None,
     until: str | None = None,
