@@ -100,7 +100,7 @@ func TestTakenNamesAreEscaped(t *testing.T) {
 	for _, want := range []string{
 		"readonly kind_: ",
 		"readonly valueOf_: bigint;",
-		"async then_(route: string, queueEnqueue_: bigint,",
+		"async then_(route: string, queueEnqueue_: bigint | string,",
 		"import { queueRoutes as queueRoutes_1 } from './routes.js';",
 		"export const queueFeed_: Operation<",
 		"Not &#64;internal.",

@@ -26,7 +26,8 @@ async def test_calls_take_an_id_as_a_string(broker: dict[str, str]) -> None:
 
         await client.queue.receive(route)
         child = await client.queue.send(route, "2", parent=fitzwire.QueueParent(route, text, "a"))
-        await client.commit(fitzwire.Commit().send(route, "3", parent=fitzwire.QueueParent(route, text, "b")))
+        parent = fitzwire.QueueParent(route, text, "b")
+        await client.commit(fitzwire.Commit().send(route, fitzwire.QueueEntry(b"3"), parent=parent))
         assert (await client.queue.get(route, child)).parent == fitzwire.QueueParent(route, id, "a")
         await client.queue.cancel(route, str(id), force=True, free_slot=True)
         assert (await run_flow(client, route, str(id))).state == "cancelled"

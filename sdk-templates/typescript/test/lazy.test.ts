@@ -91,7 +91,7 @@ test('an outbox and a call with waitForBroker outlast failed attempts', async ()
   await using broker = await lateBroker();
   await using hasty = lazyClient(broker.url);
   await using patient = lazyClient(broker.url, { waitForBroker: true });
-  await queue(hasty).outbox(jobs).put('tea');
+  await queue(hasty).outbox(jobs, { level: 'accepted' }).put('tea');
   const sent = queue(patient).send(jobs, 'milk');
   await Promise.all([failedAttempt(hasty), failedAttempt(patient)]);
   broker.up = true;

@@ -15,17 +15,17 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 @pytest.fixture
-def fitz_contract(pytestconfig: pytest.Config) -> str | None:
+def fitz_broker_contract(pytestconfig: pytest.Config) -> str | None:
     """The contract that `fitz_broker` applies: the setting `fitz_contract`. Override it for other tests' contracts."""
     name: str | None = pytestconfig.getini("fitz_contract")
     return name and str(pytestconfig.rootpath / name)
 
 
 @pytest.fixture
-def fitz_broker(fitz_contract: str | None) -> Iterator[BrokerProcess]:
-    """A new fitzd with memory storage for this test alone, to which `fitz_contract` is applied. Connect to its `url`."""
+def fitz_broker(fitz_broker_contract: str | None) -> Iterator[BrokerProcess]:
+    """A new fitzd with memory storage for this test alone, with its contract applied. Connect to its `url`."""
     try:
-        broker = BrokerProcess(contract=fitz_contract)
+        broker = BrokerProcess(contract=fitz_broker_contract)
     except RuntimeError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
     with broker:
