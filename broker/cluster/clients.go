@@ -82,7 +82,12 @@ func (n *Node) serveClient(listener config.Listener, nc net.Conn) {
 		n.metrics.RelayedConnections.Inc()
 		defer n.metrics.RelayedConnections.Dec()
 		defer context.AfterFunc(n.ctx, func() { reset(nc) })()
-		relay.Pump(n.draining, nc, time.Duration(n.options.Config.Limits.SessionWriteTimeoutMs)*time.Millisecond)
+		var observer link.Observer
+		if requests := n.front.FollowRelayed(listener); requests != nil {
+			defer requests.Close()
+			observer = requests
+		}
+		relay.Pump(n.draining, nc, time.Duration(n.options.Config.Limits.SessionWriteTimeoutMs)*time.Millisecond, observer)
 	}
 }
 

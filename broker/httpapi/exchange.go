@@ -121,9 +121,13 @@ const (
 // discardBody reads off a rejected body, for about connect_wait_ms at most. Many clients read the response only
 // after they have sent everything, and would otherwise see just a broken connection.
 func (x *exchange) discardBody() {
-	for end := after(x.server.Limits.ConnectWaitMs); time.Now().Before(end); {
-		_ = x.control.SetReadDeadline(after(discardMs)) // on a closed connection the read fails
-		if _, err := io.CopyN(io.Discard, x.request.Body, discardBytes); err != nil {
+	discard(x.request.Body, x.control.SetReadDeadline, x.server.Limits.ConnectWaitMs)
+}
+
+func discard(from io.Reader, setDeadline func(time.Time) error, limitMs int64) {
+	for end := after(limitMs); time.Now().Before(end); {
+		_ = setDeadline(after(discardMs)) // on a closed connection the read fails
+		if _, err := io.CopyN(io.Discard, from, discardBytes); err != nil {
 			return
 		}
 	}

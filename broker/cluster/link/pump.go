@@ -14,18 +14,39 @@ import (
 	"github.com/fitzwire/fitz/internal/poison"
 )
 
+// Observer sees the bytes of a relayed connection before they are passed on, and can answer the client in
+// place of a leader that has failed.
+type Observer interface {
+	FromClient(p []byte)
+	FromLeader(p []byte)
+	// CanAnswer reports whether to call Answer, after the leader has closed in order or the link has failed.
+	CanAnswer(leaderClosed bool) bool
+	// Answer has the connection to itself, and reports whether to close it in order.
+	Answer(client net.Conn) (orderly bool)
+}
+
 // Pump is the follower's part of a relay. It copies bytes both ways until the leader closes the link,
 // and closes both connections. The client sees an orderly end only if the leader has sent one, because
 // existing clients can take it for a rejected token (C-26).
 //
 // When leaving ends, the leader is asked to send the client away. A client that reads nothing for
-// patience is reset.
-func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Duration) {
+// patience is reset. The observer may be nil.
+func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Duration, observer Observer) {
 	defer context.AfterFunc(leaving, func() { r.signal(frameLeaving) })()
 	transport.LimitUnsent(client, bounds.SessionUnsentBytes)
 	var upstream sync.WaitGroup
-	upstream.Go(func() { r.pumpUp(client) })
-	if r.pumpDown(client, patience) {
+	upstream.Go(func() { r.pumpUp(client, observer) })
+	orderly, delivered := r.pumpDown(client, patience, observer)
+	switch {
+	case !delivered:
+	case observer != nil && !r.ending.Load() && observer.CanAnswer(orderly): // ending: the client has gone
+		r.link.Close()
+		_ = client.SetReadDeadline(time.Unix(1, 0)) // it interrupts pumpUp
+		upstream.Wait()
+		if observer.Answer(client) {
+			SetLinger(client, -1)
+		}
+	case orderly:
 		SetLinger(client, -1)
 		if half, ok := client.(interface{ CloseWrite() error }); ok {
 			_ = half.CloseWrite() // the close below ends it too
@@ -38,11 +59,14 @@ func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Dur
 }
 
 // pumpUp copies to the leader, and tells it how the client's side has ended.
-func (r *Relay) pumpUp(client net.Conn) {
+func (r *Relay) pumpUp(client net.Conn, observer Observer) {
 	var b buffer
 	for {
 		n, err := b.read(client)
 		if n > 0 {
+			if observer != nil {
+				observer.FromClient(b.bytes[:n])
+			}
 			if _, err := r.Write(b.bytes[:n]); err != nil {
 				return // what the leader has sent before decides how the client's connection ends
 			}
@@ -65,20 +89,24 @@ func (r *Relay) clientEnded(err error) {
 	}
 }
 
-// pumpDown copies to the client, and reports whether the leader has ended in order. After the client
-// has gone it reads on, because closing the link could discard the frame that says so.
-func (r *Relay) pumpDown(client net.Conn, patience time.Duration) (orderly bool) {
+// pumpDown copies to the client. It reports whether the leader has ended in order, and whether the client
+// has taken every byte. After the client has gone it reads on, because closing the link could discard the
+// frame that says so.
+func (r *Relay) pumpDown(client net.Conn, patience time.Duration, observer Observer) (orderly, delivered bool) {
 	var b buffer
 	var failed error
 	for {
 		n, err := b.read(r)
 		if n > 0 && failed == nil {
+			if observer != nil {
+				observer.FromLeader(b.bytes[:n])
+			}
 			if failed = writePatiently(client, b.bytes[:n], patience); failed != nil {
 				r.clientEnded(failed)
 			}
 		}
 		if err != nil {
-			return err == io.EOF && failed == nil
+			return err == io.EOF, failed == nil
 		}
 	}
 }

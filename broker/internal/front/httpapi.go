@@ -21,11 +21,7 @@ func (f *Server) serveUnavailable() {
 		if !d.Config.HTTPAPI || f.unavailable[d.Config.Name] != nil { // localhost has two sockets
 			continue
 		}
-		api := &httpapi.Server{
-			Limits: &a.Config.Limits, Origins: a.Config.Origins, Hosts: a.Config.HTTPAPIHosts,
-			Anonymous: d.Config.Auth == config.AuthAnonymous, Loopback: d.Config.Loopback(),
-			Metrics: a.Metrics.Broker, Unavailable: f.whyUnavailable,
-		}
+		api := f.rejectingAPI(d.Config)
 		socket := transport.NewHandoff(d.Socket.Addr())
 		f.unavailable[d.Config.Name] = socket
 		a.ServeHandoff(d, socket, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -37,6 +33,24 @@ func (f *Server) serveUnavailable() {
 			api.Serve(w, r, accepted)
 		}))
 	}
+}
+
+// rejectingAPI returns a listener's HTTP API without a broker.
+func (f *Server) rejectingAPI(l config.Listener) *httpapi.Server {
+	a := f.Host.Acceptor
+	return &httpapi.Server{
+		Limits: &a.Config.Limits, Origins: a.Config.Origins, Hosts: a.Config.HTTPAPIHosts,
+		Anonymous: l.Auth == config.AuthAnonymous, Loopback: l.Loopback(),
+		Metrics: a.Metrics.Broker, Unavailable: f.whyUnavailable,
+	}
+}
+
+// FollowRelayed is broker.Front.FollowRelayed.
+func (f *Server) FollowRelayed(l config.Listener) *httpapi.Relayed {
+	if !l.HTTPAPI || l.TLS != nil {
+		return nil
+	}
+	return f.rejectingAPI(l).Follow()
 }
 
 func (f *Server) whyUnavailable() string {
