@@ -15,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 	"github.com/fitzwire/fitz/tools/connect/internal/runner"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
@@ -102,7 +103,7 @@ func (c *rmCmd) Run(a *app) error {
 
 // awaitDrain returns the runner's last status, and removes it.
 func (c *rmCmd) awaitDrain(a *app, client *fitz.Client) (adminapi.Connector, error) {
-	wait := &fitz.AcquireOptions{Wait: runner.DrainTimeout + 2*runner.LeaseTTL}
+	wait := &fitz.AcquireOptions{Wait: runner.DrainTimeout + kind.PatienceMax + 2*runner.LeaseTTL}
 	lease, err := client.Lease().Acquire(a.ctx, connectors.Lease(c.Name), runner.LeaseTTL, wait)
 	if err != nil {
 		return adminapi.Connector{}, err

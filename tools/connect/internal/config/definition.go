@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/route"
@@ -151,6 +152,14 @@ func readKind(f *fields.Map, kinds []kind.Kind) (_ kind.Kind, found bool) {
 		return kind.Kind{}, false
 	}
 	return kinds[i], true
+}
+
+// Patience returns that of a sink that is kind.Patient, or else 0.
+func (d *Definition) Patience() time.Duration {
+	if patient, ok := d.Sink.(kind.Patient); ok {
+		return patient.Patience()
+	}
+	return 0
 }
 
 // Claim returns the most that the source or sink can prove.

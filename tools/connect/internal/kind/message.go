@@ -22,6 +22,8 @@ type Message struct {
 
 	// OnPlaced is for sinks, which call it through Placed.
 	OnPlaced func()
+	// Job is for sinks: the queue's job that the message comes from.
+	Job Job
 
 	// The remaining fields are for sources.
 
@@ -31,6 +33,15 @@ type Message struct {
 	Problem error
 	// Token is whatever Ack needs.
 	Token any
+}
+
+// Job is one delivery of a queue's job.
+type Job struct {
+	Route   string
+	ID      uint64
+	Attempt int // from 1
+	// SetResult sets the result that is stored if Send succeeds.
+	SetResult func([]byte) error
 }
 
 // Size returns the bytes of a message's body, topic, query and headers.

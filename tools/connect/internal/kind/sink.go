@@ -14,6 +14,15 @@ type SinkSpec interface {
 	Open(ctx context.Context, e *Endpoint) (Sink, error)
 }
 
+// Patient is a SinkSpec whose server may work on a message for a long time. Each Send is independent of the others.
+type Patient interface {
+	// Patience returns how long a Send may take, up to PatienceMax, or 0 if the runner's usual limits suffice.
+	Patience() time.Duration
+}
+
+// PatienceMax is the longest that serverless platforms commonly let a function run.
+const PatienceMax = 15 * time.Minute
+
 // Sink is a connection to which messages are sent. It only classifies failures: what is retried, and when, is the
 // runner's decision.
 type Sink interface {
@@ -73,6 +82,12 @@ func Reject(err error) error { return marked{err, ErrRejected, 0} }
 // Deny marks an error that would hit every message, such as a missing permission. The message stays in the queue, and
 // the sink stops until a probe passes. A long run of Retry and Reject without a success has the same effect.
 func Deny(err error) error { return marked{err, ErrDenied, 0} }
+
+// IsGone reports whether the error of a Send has no mark, and so means that the server is gone.
+func IsGone(err error) bool {
+	_, isMarked := errors.AsType[marked](err)
+	return !isMarked
+}
 
 // WaitOf returns the time that the server of a Busy error has asked to wait, or 0.
 func WaitOf(err error) time.Duration {

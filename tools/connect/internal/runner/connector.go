@@ -148,10 +148,11 @@ func (c *connector) compete() error {
 	c.track(c.name, c.report)
 	defer c.untrack(c.name, c.report)
 
+	drainTimeout := DrainTimeout + c.def.Patience()
 	work, abandon := context.WithCancel(held)
 	defer context.AfterFunc(c.wanted, func() {
 		c.log.Info("connector draining")
-		pause(work, DrainTimeout)
+		pause(work, drainTimeout)
 		abandon()
 	})()
 	var reporting sync.WaitGroup
@@ -172,7 +173,7 @@ func (c *connector) compete() error {
 	}
 	reason := ""
 	if timedOut {
-		reason = fmt.Sprintf("messages were still in flight after %v, and are left to be redelivered", DrainTimeout)
+		reason = fmt.Sprintf("messages were still in flight after %v, and are left to be redelivered", drainTimeout)
 	}
 	c.report.enter(connectors.Drained, reason, nil)
 	final := c.report.snapshot()

@@ -45,12 +45,20 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 			p.peer.leave()
 			break
 		}
-		sending, cancel := context.WithTimeout(ctx, foreignTimeout)
+		sending, cancel := context.WithTimeout(ctx, foreignTimeout+p.def.Patience())
 		err := p.sink.Send(sending, m)
 		cancel()
 		if err == nil {
 			p.accept(id)
 			return taken, nil
+		}
+		// A halt would start no send until the longest one has ended, which a patient sink cannot afford.
+		if p.def.Patience() > 0 && ctx.Err() != nil { // the job is cancelled, which says nothing about the server
+			p.peer.leave()
+			return unknown, err
+		}
+		if p.def.Patience() > 0 && kind.IsGone(err) && p.peer.sends() > 1 { // the server still works on others
+			err = kind.Busy(err, 0)
 		}
 		if !tries.busy(err, p.peer.passed()) {
 			defer p.peer.leave() // after any halt, so that no further send starts

@@ -141,3 +141,58 @@ func TestProbeMovesOneMessageDuringAnOutage(t *testing.T) {
 		}
 	}
 }
+
+type patientSpec struct{ kind.SinkSpec }
+
+func (patientSpec) Patience() time.Duration { return kind.PatienceMax }
+
+// working is a sink whose server takes almost all the patience for a message, unless fail returns an error for it.
+type working struct {
+	answering
+	fail func(id string) error
+}
+
+func (w working) Send(ctx context.Context, m kind.Message) error {
+	if err := w.fail(m.ID); err != nil {
+		return err
+	}
+	select {
+	case <-time.After(kind.PatienceMax - time.Second):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func TestLongSendHoldsUpNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, refused := newTestPump(t, nil), false
+		p.def.Sink, p.sink = patientSpec{}, working{fail: func(id string) error {
+			if id == "away" || id == "refused once" && !refused {
+				refused = true
+				return errServer
+			}
+			return nil
+		}}
+		var sends sync.WaitGroup
+		sends.Go(func() {
+			if got := p.deliverNow(1, kind.Message{}); got != taken {
+				t.Errorf("a long send has the result %d", got)
+			}
+		})
+		job, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		turn := make(chan struct{})
+		close(turn)
+		if got, _ := p.deliver(job, 2, kind.Message{}, turn); got != unknown || p.sending.Err() != nil || p.report.retried.Load() > 0 {
+			t.Errorf("a cancelled job has the result %d, and the pump %v", got, p.sending.Err())
+		}
+		if got := p.deliverNow(3, kind.Message{ID: "refused once"}); got != taken {
+			t.Errorf("after a refused connection, the result is %d", got)
+		}
+		sends.Wait()
+		if p.deliverNow(4, kind.Message{ID: "away"}); context.Cause(p.sending) != errServer {
+			t.Error("the pump has not halted for a server that is gone")
+		}
+	})
+}

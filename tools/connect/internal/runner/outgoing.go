@@ -28,6 +28,7 @@ func (c *connector) outgoing(ctx context.Context, m *fitz.QueueMessage) (out kin
 	}
 	// A broker with memory storage can issue an ID again after a restart, but not with the same time.
 	out.ID = "fitz-" + strconv.FormatInt(m.SentAt.UnixMilli(), 10) + "-" + strconv.FormatUint(m.ID, 10)
+	out.Job = kind.Job{Route: m.Route, ID: m.ID, Attempt: int(m.Attempt), SetResult: m.SetResult}
 	err = c.admitSize(c.sizeOf(out), len(m.Body))
 	addHeaders(&out, m.Headers, c.def.Passes)
 	return out, err

@@ -28,6 +28,7 @@ const (
 	// LeaseTTL is how long a runner that has gone silent keeps its connectors.
 	LeaseTTL = 10 * time.Second
 	// DrainTimeout limits the wait for messages in flight when a connector is changed, removed or shut down.
+	// A sink that is kind.Patient adds its patience.
 	DrainTimeout = 20 * time.Second
 
 	foreignTimeout = 30 * time.Second // of opening a connection, sending a message or acknowledging a batch

@@ -131,6 +131,13 @@ func (w *window) pauses() bool {
 	return !w.notBefore.IsZero()
 }
 
+// sends returns how many sends are running.
+func (w *window) sends() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.running
+}
+
 // passed returns how many messages have passed so far.
 func (w *window) passed() uint64 {
 	w.mu.Lock()

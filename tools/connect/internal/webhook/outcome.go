@@ -67,15 +67,21 @@ func outcome(answer *http.Response, body func() string, now time.Time) error {
 // credential matches whatever has the form of a token, a signature or an encoded password.
 var credential = regexp.MustCompile(fmt.Sprintf(`[\w.~+/=%%\\-]{%d,}`, secretBytesMin))
 
-// quotable returns an answer's body for a dead letter's reason. A receiver may echo the request, with its credentials
-// and with a producer's guess at them, so words are hidden by their form and never compared with a secret.
-func quotable(body []byte, e *kind.Endpoint) string {
-	body = bytes.TrimSpace(body)
+// secretsOf returns the secrets that an endpoint's requests carry. Those that it lacks are empty.
+func secretsOf(e *kind.Endpoint) []string {
 	secrets := []string{e.Password, e.Extra.(*settings).token, e.Extra.(*settings).hmacSecret}
 	if u, err := url.Parse(e.URL); err == nil {
 		password, _ := u.User.Password()
 		secrets = append(secrets, password, credential.FindString(u.RequestURI())) // many services put one in the path
 	}
+	return secrets
+}
+
+// quotable returns an answer's body for a dead letter's reason. A receiver may echo the request, with its credentials
+// and with a producer's guess at them, so words are hidden by their form and never compared with a secret.
+func quotable(body []byte, e *kind.Endpoint) string {
+	body = bytes.TrimSpace(body)
+	secrets := secretsOf(e)
 	if len(body) == 0 || cmp.Or(secrets...) == "" {
 		return string(body)
 	}

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,14 +30,15 @@ type sinkSpec struct {
 	contentType string
 	timeout     time.Duration
 	passQuery   bool
+	result      bool // the answer becomes the job's result
 	clock       clock.Clock
 }
 
 func readSink(f *fields.Map, o kind.Options) kind.SinkSpec {
 	spec := sinkSpec{
 		Options: o, contentType: f.String("content_type", "application/octet-stream"),
-		timeout: f.Duration("timeout", 15*time.Second, time.Second, 25*time.Second), passQuery: f.Bool("pass_query", false),
-		clock: clock.System(),
+		timeout: f.Duration("timeout", 15*time.Second, time.Second, kind.PatienceMax), passQuery: f.Bool("pass_query", false),
+		result: f.Bool("result", false), clock: clock.System(),
 	}
 	if spec.passQuery && !o.Envelope {
 		f.Fail("pass_query", "only an envelope has a query string: add convert: envelope")
@@ -59,6 +61,9 @@ func (sinkSpec) Claim() kind.Proof {
 func (spec sinkSpec) Open(_ context.Context, e *kind.Endpoint) (kind.Sink, error) {
 	if e.URL == "" {
 		return nil, errors.New("the endpoint has no url, so it cannot be a sink")
+	}
+	if spec.result && !e.Extra.(*settings).allowResult && cmp.Or(secretsOf(e)...) != "" {
+		return nil, kind.Deny(errors.New("an answer could repeat the endpoint's secret, so result needs allow_result in the runner's file"))
 	}
 	return &sink{sinkSpec: spec, endpoint: e}, nil
 }
@@ -125,6 +130,9 @@ func (s *sink) Send(ctx context.Context, m kind.Message) error {
 		return err
 	}
 	defer answer.Body.Close()
+	if s.result && answer.StatusCode/100 == 2 {
+		return keepResult(ctx, answer.Body, m.Job)
+	}
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status decides
 	return outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
 }
@@ -147,7 +155,7 @@ func (s *sink) request(ctx context.Context, e *kind.Endpoint, m kind.Message) (*
 		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return nil, kind.Reject(fmt.Errorf("the header %.40q is not valid in HTTP", name))
 		}
-		if !own.reserved(name) {
+		if !own.reserved(name) && !describesJob(name) {
 			r.Header.Set(name, value)
 		}
 		size += len(name) + len(value)
@@ -155,6 +163,7 @@ func (s *sink) request(ctx context.Context, e *kind.Endpoint, m kind.Message) (*
 	if size > headerBytesMax {
 		return nil, kind.Reject(fmt.Errorf("the headers and the query string exceed %d bytes", headerBytesMax))
 	}
+	describeJob(r.Header, m.Job)
 	r.Header.Set(own.keyHeader, m.ID)
 	if own.token != "" {
 		r.Header.Set("Authorization", "Bearer "+own.token)

@@ -32,13 +32,14 @@ type settings struct {
 	scheme                     *scheme
 	hmacKeys                   [][]byte // of hmacSecret, and then of second.hmacSecret
 	second                     secondSecrets
+	allowResult                bool
 	bodyKey                    func(http.Header, []byte) string // the scheme's, unless key_header is given
 }
 
 func readEndpoint(f *fields.Map, e *kind.Endpoint) {
 	s := &settings{
 		listen: f.String("listen", ""), path: f.String("path", "/"),
-		token: f.Secret("token"), hmacSecret: f.Secret("hmac_secret"),
+		token: f.Secret("token"), hmacSecret: f.Secret("hmac_secret"), allowResult: f.Bool("allow_result", false),
 	}
 	s.readSecond(f, e)
 	s.readScheme(f)
@@ -107,6 +108,9 @@ func (s *settings) checkListener(f *fields.Map, e *kind.Endpoint) {
 	}
 	if !strings.HasPrefix(s.path, "/") {
 		f.Fail("path", "must start with /")
+	}
+	if s.allowResult {
+		f.Fail("allow_result", "only a sink gets answers")
 	}
 	if e.TLS != nil && len(e.TLS.Certificates) == 0 {
 		f.Fail("ca_file", "a listener with TLS needs cert_file and key_file")
