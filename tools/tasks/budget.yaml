@@ -22,8 +22,8 @@ groups:
 
 # Inputs of every part, besides the toolchains' versions: variables (or prefixes that end with _) and programs.
 variables: [CI, FITZ_, RAPID_, GODEBUG, GORACE, GOMAXPROCS, NODE_OPTIONS, PYTEST_, RUSTFLAGS, TZ]
-programs: [age, cc, chromium, curl, fish, git, groff, ip, jq, luacheck, mandoc, micromamba, mosquitto, nft, openssl,
-  promtool, redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
+programs: [age, cc, chromium, curl, fish, git, groff, ip, java, jq, luacheck, mandoc, micromamba, mosquitto, mvn, nft,
+  nginx, openssl, promtool, redis-server, shellcheck, systemd-analyze, tshark, wine, x86_64-w64-mingw32-ld, zsh]
 
 # The parts of ./task test:ci. On a new machine they start in this order, two at a time.
 #   minutes  its time on two cores, beside another part; it starts only if that much is left
@@ -99,6 +99,8 @@ parts:
   - {task: "conformance:mutants:quick", minutes: 3, holds: [conformance, cores], ignores: *not-go}
   - {task: "conformance:ginkgo:short", minutes: 0.5, ignores: *not-go, reads: [conformance/]}
   - {task: "test:http:schemathesis", minutes: 2, ignores: *not-go, reads: [tools/internal/e2e/httpapitest/]}
+  - {task: "test:http:java", minutes: 1.5, ignores: *not-python-or-go,
+    reads: [tools/internal/e2e/httpapitest/, docs/guides/http-workers.md]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
   - {task: "test:kubernetes", minutes: 1.5, ignores: *not-go, reads: [tools/internal/e2e/kubetest/]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
@@ -110,7 +112,8 @@ parts:
   - {task: "check:peers", minutes: 1, holds: [cores], ignores: *not-go, reads: [tools/peers/]}
   - {task: "check:adapters", minutes: 0.5, holds: [cores], ignores: *not-go, reads: [sdk-templates/go/adapters/]}
   - {task: "test:adapters", minutes: 0.5, ignores: *not-go, reads: [sdk-templates/go/adapters/]}
-  - {task: "test:connectors:ci", minutes: 1.5, ignores: *not-go, reads: [tools/connect/, "*/connectors.md"]}
+  - {task: "test:connectors:ci", minutes: 1.5, ignores: *not-go, reads: [tools/connect/, "*/connectors.md",
+    docs/guides/functions.md]}
   - {task: "test:zmq", minutes: 0.6, ignores: *not-zmq, reads: [tools/zmq/]}
   - {task: "test:peers:ci", minutes: 0.5, ignores: [ci, go-tests], reads: [tools/peers/]}
 

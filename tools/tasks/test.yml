@@ -34,7 +34,7 @@ tasks:
         test:names test:names:contracts test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet fleet:sdk:all conformance:repeat
         conformance:local conformance:quic 'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers
         test:connectors test:zmq:full 'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install
-        test:http:java test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows
+        test:release test:tutorial test:celery test:celery:older test:adapters:full test:windows
         test:kubernetes:full soak
 
   test:windows:
@@ -85,10 +85,10 @@ tasks:
       - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestSchemathesis$ ./tools/internal/e2e/httpapitest {{.CLI_ARGS}}'
 
   test:http:java:
-    desc: Generate a Java client for the HTTP API, and exchange jobs with Python and Go; needs a JDK and Maven
+    desc: Run the Java worker on clients generated from the current OpenAPI document and that of 0.4.0; needs a JDK and Maven
     cmds:
       - go run ./tools/cmd/sdktest --build python
-      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJavaClient ./tools/internal/e2e/httpapitest'
+      - '{{.GO_TEST_LONG}} -count 1 -tags openapitools -run ^TestJava ./tools/internal/e2e/httpapitest'
 
   test:kubernetes:
     desc: Lint the Helm chart, and install, upgrade, roll back and reinstall it against a real API server; needs Linux and micromamba

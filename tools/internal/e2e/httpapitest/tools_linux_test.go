@@ -10,18 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
-	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
-const (
-	schemathesisVersion = "4.32.5"
-	generatorVersion    = "7.14.0"
-)
+const schemathesisVersion = "4.32.5"
 
 var examples = flag.String("examples", "10", "random requests that Schemathesis sends to each operation")
 
@@ -49,29 +43,4 @@ func TestSchemathesis(t *testing.T) {
 		// such as a receipt that it has not issued.
 		"--checks", "all", "--exclude-checks", "negative_data_rejection,positive_data_acceptance"))
 	r.must(r.Nodes[0].Stop(r.ctx))
-}
-
-func TestJavaClientSharesJobsWithPythonAndGo(t *testing.T) {
-	maven := testtool.Require(t, "mvn")
-	tool := testtool.Downloads(t, "openapi-generator-"+generatorVersion, func(dir string) *exec.Cmd {
-		return exec.Command(maven, "-B", "-q", "dependency:copy", "-DoutputDirectory="+dir,
-			"-Dartifact=org.openapitools:openapi-generator-cli:"+generatorVersion)
-	})
-	r := newRig(t, 1)
-	base := r.startSingle()
-	r.run("java", "-jar", filepath.Join(tool, "openapi-generator-cli-"+generatorVersion+".jar"),
-		"generate", "-i", base+"/v1/openapi.json", "-g", "java", "--library", "native", "-o", "client")
-	r.run(maven, "-B", "-q", "-f", "client", "compile", "dependency:copy-dependencies", "-DincludeScope=compile")
-
-	const forPython, forJava = "queue://acme/jobs/python", "queue://acme/jobs/java"
-	r.background("env", "PYTHONPATH="+r.absolute(root+"generated/python/src"), r.absolute(root+".task/python/bin/python"),
-		"-B", r.absolute("testdata/worker.py"), r.Nodes[0].URL(), forPython)
-	queues := r.queues()
-	id, err := queues.Send(r.ctx, forJava, []byte("Go's job"), &fitz.SendOptions{KeepFinished: new(time.Hour)})
-	r.must(err)
-	got := r.run("java", "-cp", "client/target/classes:client/target/dependency/*", r.absolute("testdata/Jobs.java"), base, forPython, forJava)
-	if !strings.Contains(got, "completed: Python did Java's job") {
-		t.Errorf("Java prints %s", got)
-	}
-	r.expectResult(queues, forJava, id, "Java did Go's job")
 }
