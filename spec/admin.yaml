@@ -1281,6 +1281,10 @@ types:
       - {name: result, type: string, optional: true, doc: "Its result in base64, cut to max_bytes."}
       - {name: result_size, type: u64, optional: true, doc: "Bytes of the complete result."}
       - {name: result_dropped, type: bool, optional: true, doc: "True if its result was not stored because storage was full."}
+      - {name: max_attempts, type: u32, optional: true, doc: "Its limit of attempts."}
+      - {name: priority, type: string, optional: true, doc: "Its priority in decimal digits, unless that is 0."}
+      - {name: ready_at, type: string, optional: true, doc: "When a delayed job becomes ready, or when the step that it waits for times out, RFC 3339."}
+      - {name: expires_at, type: string, optional: true, doc: "When an unfinished job expires, RFC 3339."}
   flow:
     doc: The jobs that steps link to one job.
     fields:

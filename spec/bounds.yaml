@@ -60,6 +60,22 @@ bounds:
     {default: 67108864, unit: "bytes of HTTP bodies in memory", scope: "broker", share: true, chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "503 with Retry-After",
      because: "per-request limits alone do not protect the broker's memory"}
+  http_small_body_bytes:
+    {default: 32768, unit: "bytes of HTTP bodies in memory", scope: "HTTP request", chosen_by: local, reaction: none,
+     beyond: "the rest counts for http_bodies_total_bytes_max",
+     because: "a heartbeat or a job's result must not wait for room that slow large bodies hold; connections_max limits the sum"}
+  http_query_token_ms_max:
+    {default: 600000, unit: "ms until the JWT expires", scope: "access_token of an event stream", chosen_by: peer, reaction: refuse,
+     beyond: "401",
+     because: "proxies and browsers record URLs"}
+  http_verified_tokens_bytes_max:
+    {default: 4194304, unit: "bytes of JWTs whose verification is remembered", scope: "broker", no_share: {because: "a JWT that is forgotten is only verified again"}, chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "a random one is forgotten, and verified again at its next request",
+     because: "checking a signature costs more than most requests"}
+  http_audited_sign_ins_max:
+    {default: 256, unit: "credentials whose sign-in is audited", scope: "HTTP connection", chosen_by: peer, reaction: evict,
+     beyond: "all are forgotten, and audited again at their next request",
+     because: "a proxy sends the requests of many users over one connection"}
   http_json_depth_max:
     {default: 64, unit: "nested arrays and objects", scope: "HTTP request", chosen_by: peer, reaction: refuse,
      beyond: "400",

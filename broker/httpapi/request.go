@@ -101,7 +101,7 @@ func (x *exchange) readJSON() (endpoint.Request, error) {
 		have := int64(len(body))
 		if max(have, declared) > limit {
 			return endpoint.Request{}, rejection(http.StatusRequestEntityTooLarge,
-				"the body exceeds %d bytes (http_body_bytes_max); send a large payload to %sattachment.upload", limit, prefix)
+				"the body exceeds %d bytes (http_body_bytes_max); send a larger payload to %sattachment.upload", limit, prefix)
 		}
 		if x.bodyRead {
 			return endpoint.Request{Body: body, Header: x.request.Header, Limits: x.server.Limits, Reserve: x.reserve}, nil

@@ -43,14 +43,33 @@ func New(p *descriptor.Protocol) (*API, error) {
 	api := &API{Protocol: p}
 	for _, d := range p.Domains {
 		section := p.Spec.Domain(d.Name).HTTP
+		if err := api.checkSection(d, section); err != nil {
+			return nil, err
+		}
 		for _, source := range slices.Concat(section.Endpoints, implied(d, section)) {
-			if err := api.add(d, source, section.Rename); err != nil {
+			if err := api.add(d, source, section); err != nil {
 				return nil, err
 			}
 		}
 		api.addAlternatives(d, section.Withheld)
 	}
 	return api, nil
+}
+
+// checkSection rejects a bound or an enumeration that does not exist.
+func (api *API) checkSection(d *descriptor.Domain, section model.HTTP) error {
+	source := api.Spec.Domain(d.Name)
+	for _, name := range section.Cut {
+		if api.Spec.Bound(name) == nil {
+			return descriptor.Errorf(source.Pos, "http.cut: there is no bound %s", name)
+		}
+	}
+	for _, name := range section.ClosedEnums {
+		if !slices.ContainsFunc(source.Enums, func(e *model.Enum) bool { return e.Name == name }) {
+			return descriptor.Errorf(source.Pos, "http.closed_enums: there is no enumeration %s", name)
+		}
+	}
+	return nil
 }
 
 // implied returns an endpoint for each sessionless operation that has none of its own.
@@ -73,7 +92,7 @@ func (api *API) Find(name string) *Endpoint {
 	return nil
 }
 
-func (api *API) add(d *descriptor.Domain, source *model.Endpoint, rename []model.KeyValue) (err error) {
+func (api *API) add(d *descriptor.Domain, source *model.Endpoint, section model.HTTP) (err error) {
 	e := &Endpoint{Endpoint: *source, Domain: d, Operation: api.Operation(d.Name, source.Operation)}
 	e.Name = d.Name + "." + source.Name
 	if err := api.check(e); err != nil {
@@ -87,13 +106,20 @@ func (api *API) add(d *descriptor.Domain, source *model.Endpoint, rename []model
 		}
 		e.Doc = cmp.Or(e.Doc, op.Doc)
 	}
-	in := mapper{Mapping: source.Request, spec: api.Spec, endpoint: e, shared: rename, isRequest: true}
+	in := mapper{Mapping: source.Request, spec: api.Spec, endpoint: e, section: section, isRequest: true}
 	if e.Request, err = in.resolve(request); err != nil {
 		return err
 	}
-	out := mapper{Mapping: source.Reply, spec: api.Spec, endpoint: e, shared: rename}
+	out := mapper{Mapping: source.Reply, spec: api.Spec, endpoint: e, section: section}
 	if e.Reply, err = out.resolve(reply); err != nil {
 		return err
+	}
+	if slices.ContainsFunc(e.Reply, (*Member).hasLargeBody) {
+		e.Request = append(e.Request, inlineOption())
+		in.checkNames(e.Request)
+		if in.err != nil {
+			return in.err
+		}
 	}
 	isKey := func(m *Member) bool { return m.Name == e.IdempotencyKey && m.Kind == httpshape.String && !m.Required }
 	if e.IdempotencyKey != "" && !slices.ContainsFunc(e.Request, isKey) {

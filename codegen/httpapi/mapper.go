@@ -23,6 +23,7 @@ type Member struct {
 	Millis   *descriptor.Field   // the fraction of a duration
 	Form     *descriptor.Form    // of a variant
 	Added    bool                // hand-written code has a field with its name
+	Closed   bool                // the schema of a reply lists the values of this enumeration, or of the one that has this value
 	Fallback string              // the broker's default, for readers
 }
 
@@ -31,7 +32,7 @@ type mapper struct {
 	model.Mapping
 	spec      *model.Spec
 	endpoint  *Endpoint
-	shared    []model.KeyValue // the domain's renamings
+	section   model.HTTP // of the domain
 	isRequest bool
 
 	hasFiles bool
@@ -128,6 +129,17 @@ func withAttachment(m *Member) []*Member {
 	return []*Member{m, {Member: attachment, Doc: "A file that travels with it."}}
 }
 
+func (m *Member) hasLargeBody() bool {
+	return m.Large || slices.ContainsFunc(m.Children, (*Member).hasLargeBody)
+}
+
+// inlineOption is the member of every request whose reply may have large bodies.
+func inlineOption() *Member {
+	const doc = "Returns large bodies and values as bytes in place of files, while the reply stays within " +
+		"http_body_bytes_max. The first one needs only to be within that limit itself."
+	return &Member{Member: httpshape.Member{Name: "inline", Kind: httpshape.Bool, Inlines: true}, Doc: doc}
+}
+
 // inline returns the members of a struct for the enclosing object. In a reply, found says whether it is present.
 func (x *mapper) inline(f *descriptor.Field, parent string, via []*descriptor.Field) []*Member {
 	inner := f
@@ -144,7 +156,7 @@ func (x *mapper) inline(f *descriptor.Field, parent string, via []*descriptor.Fi
 		return members
 	}
 	for _, m := range members {
-		m.Required = false
+		m.Required = m.Field != nil && x.keyOf(parent, m.Field.Name).in(x.Require) // it then has its zero value
 	}
 	found := httpshape.Member{Name: "found", Kind: httpshape.Found, Required: true}
 	doc := cmp.Or(x.keyOf(parent, f.Name).of(x.Describe), f.Doc)
@@ -156,7 +168,7 @@ func (x *mapper) member(r *descriptor.Record, f *descriptor.Field, k key, via []
 	m.Field, m.Via, m.Doc = f, via, cmp.Or(k.of(x.Describe), f.Doc)
 	m.Name = f.Name
 	if f.Set == "" { // a set's field has the same name in every domain
-		m.Name = cmp.Or(key(f.Name).of(x.shared), f.Name)
+		m.Name = cmp.Or(key(f.Name).of(x.section.Rename), f.Name)
 	}
 	m.Name = cmp.Or(k.of(x.Negate), k.of(x.Rename), m.Name)
 	m.Negated = k.of(x.Negate) != ""

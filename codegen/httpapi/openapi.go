@@ -17,8 +17,9 @@ type object = map[string]any
 func (api *API) OpenAPI() ([]byte, error) {
 	components := object{"Problem": problemSchema(), "StoredFile": fileSchema()}
 	paths := object{"/v1/openapi.json": object{"get": object{
-		"operationId": "openapi", "tags": []string{"meta"}, "description": "Returns this document.",
-		"responses": responses(content("application/json", object{"type": "object"})),
+		"operationId": "openapi", "tags": []string{"meta"}, "summary": "Returns this document",
+		"description": "Returns this document.",
+		"responses":   responses(content("application/json", object{"type": "object"})),
 	}}}
 	for _, e := range api.Endpoints {
 		paths["/v1/"+e.Name] = object{strings.ToLower(e.Method()): api.operation(e, components)}
@@ -33,8 +34,14 @@ func (api *API) OpenAPI() ([]byte, error) {
 		"paths":    paths,
 		"security": []object{{"bearer": []string{}}, {}},
 		"components": object{
-			"schemas":         components,
-			"securitySchemes": object{"bearer": object{"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}},
+			"schemas": components,
+			"securitySchemes": object{
+				"bearer": object{"type": "http", "scheme": "bearer", "bearerFormat": "JWT"},
+				"accessToken": object{
+					"type": "apiKey", "in": "query", "name": "access_token",
+					"description": "For an EventSource: a JWT that can only read, and expires within http_query_token_ms_max.",
+				},
+			},
 			"responses": object{"Problem": object{
 				"description": "The request failed.", "content": content("application/problem+json", ref("Problem")),
 			}},
@@ -45,13 +52,16 @@ func (api *API) OpenAPI() ([]byte, error) {
 
 func (api *API) operation(e *Endpoint, components object) object {
 	name := pascal(e.Name)
-	op := object{"operationId": e.Name[:1] + name[1:], "tags": []string{e.Domain.Name}, "description": e.Doc}
+	op := object{
+		"operationId": e.Name[:1] + name[1:], "tags": []string{e.Domain.Name}, "summary": summary(e.Doc), "description": e.Doc,
+	}
 	in, out := schemas{api, components, true}, schemas{api, components, false}
 	raw := content("application/octet-stream", object{"type": "string", "format": "binary"})
 	switch e.Streams {
 	case "events":
 		op["tags"] = []string{"events"}
 		op["responses"] = responses(content("text/event-stream", object{"type": "string"}))
+		op["security"] = []object{{"bearer": []string{}}, {"accessToken": []string{}}, {}}
 	case "download":
 		op["responses"] = responses(raw)
 	case "upload":
@@ -67,6 +77,14 @@ func (api *API) operation(e *Endpoint, components object) object {
 		op["parameters"] = list
 	}
 	return op
+}
+
+// summary returns the first clause of a description.
+func summary(doc string) string {
+	for _, end := range []string{". ", ", and ", ", which ", ", optionally "} {
+		doc, _, _ = strings.Cut(doc, end)
+	}
+	return strings.TrimSuffix(doc, ".")
 }
 
 func parameters(e *Endpoint, in schemas) (list []object) {

@@ -74,6 +74,10 @@ func (api *API) describe(m *Member, isRequest bool) string {
 func (api *API) limits(m *Member) string {
 	limit := httpshape.Cite(m.Limit)
 	switch {
+	case m.Cut:
+		return fmt.Sprintf("a longer text is cut to %d bytes%s", m.Max, limit)
+	case m.Large:
+		return "as large as the request may be (http_body_bytes_max)"
 	case m.Kind == httpshape.Real:
 		return httpshape.RealRange(m.Least, m.Most) + limit
 	case m.Limit == "" && (m.Max == 0 || m.Max >= math.MaxInt32):

@@ -49,11 +49,15 @@ func (s schemas) object(name string, members []*Member) object {
 	if required != nil {
 		schema["required"] = required
 	}
+	schema["additionalProperties"] = laterMembers()
 	if s.isRequest {
 		schema["additionalProperties"] = false
 	}
 	return schema
 }
+
+// laterMembers opens an object. It is a schema, because openapi-generator 7.14 treats true as false.
+func laterMembers() object { return object{"description": "A member that a later release has added."} }
 
 func (s schemas) property(owner string, m *Member, suffix string) object {
 	schema, doc := s.value(owner+pascal(m.Name), m, suffix), s.describe(m, s.isRequest)
@@ -62,6 +66,8 @@ func (s schemas) property(owner string, m *Member, suffix string) object {
 		doc = "In place of " + m.Name + ", " + forms[suffix] + "."
 	case s.isRequest && m.Required && len(m.Suffixes()) > 1:
 		doc += " It is required in exactly one of its forms."
+	case !s.isRequest && m.Kind == httpshape.Enum && !m.Closed:
+		doc += " It is " + m.typeName() + ", or a value that a later release has added."
 	}
 	schema["description"] = doc
 	return schema
@@ -126,7 +132,9 @@ func (s schemas) text(m *Member) object {
 	case httpshape.UUID:
 		schema["pattern"] = uuidPattern
 	case httpshape.Enum:
-		schema["enum"] = m.childNames()
+		if s.isRequest || m.Closed {
+			schema["enum"] = m.childNames()
+		}
 	case httpshape.Route, httpshape.Selector:
 		if scheme := s.Scheme(m.Scheme); scheme != nil && s.isRequest {
 			segments := []string{"acme", "shop", "orders"}
@@ -136,7 +144,9 @@ func (s schemas) text(m *Member) object {
 			schema["examples"] = []string{m.Scheme + s.Routes.Separator + strings.Join(segments, s.Routes.SegmentSeparator)}
 		}
 	default:
-		return s.limited(schema, "maxLength", m)
+		if !m.Cut {
+			return s.limited(schema, "maxLength", m)
+		}
 	}
 	return schema
 }
@@ -152,6 +162,7 @@ func (s schemas) limited(schema object, keyword string, m *Member) object {
 func problemSchema() object {
 	return object{
 		"type": "object", "required": []string{"title", "status", "code", "detail", "retryable", "outcome"},
+		"additionalProperties": laterMembers(),
 		"properties": object{
 			"title":     object{"type": "string", "description": "The name of the status."},
 			"status":    object{"type": "integer", "description": "The HTTP status."},
@@ -170,6 +181,7 @@ func problemSchema() object {
 func fileSchema() object {
 	return object{
 		"type": "object", "required": []string{"id", "size"}, "description": "A large body or an attachment.",
+		"additionalProperties": laterMembers(),
 		"properties": object{
 			"id":   object{"type": "string", "pattern": uuidPattern},
 			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes."},

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -29,14 +30,16 @@ func (x *mapper) value(f *descriptor.Field, name string) *Member {
 		m.Kind = httpshape.UUID
 	case descriptor.Text:
 		m.Kind = httpshape.String
+		m.Cut = x.isRequest && slices.Contains(x.section.Cut, m.Limit)
 	case descriptor.Blob:
 		m.Kind = httpshape.Bytes
 	case descriptor.Route:
 		m.Kind, m.Scheme = httpshape.Kind(f.Type), x.endpoint.Domain.Scheme
 	case descriptor.Enumeration:
 		m.Kind = httpshape.Enum
+		m.Closed = slices.Contains(x.section.ClosedEnums, f.Enum.Name)
 		for _, v := range f.Enum.Values {
-			m.Children = append(m.Children, &Member{Member: httpshape.Member{Name: v.Name, Number: v.Value}})
+			m.Children = append(m.Children, &Member{Member: httpshape.Member{Name: v.Name, Number: v.Value}, Closed: m.Closed})
 		}
 	case descriptor.Structure:
 		m.Kind, m.Title, m.Children = httpshape.Object, f.Record.Name, x.object(f.Record, name, nil)
@@ -123,6 +126,8 @@ func (x *mapper) added(a *model.AddedMember) *Member {
 		m.setItem(&Member{Member: httpshape.Member{Kind: httpshape.String}})
 	case "duration":
 		m.Unit, m.Max = 1, math.MaxUint64
+	case "count":
+		m.Kind, m.Min, m.Max = httpshape.Integer, 1, math.MaxInt32
 	case "long":
 		m.Max = math.MaxUint64
 	case "route", "selector":

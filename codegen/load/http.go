@@ -5,8 +5,10 @@ import "github.com/fitzwire/fitz/codegen/model"
 // httpSection reads a domain's key http.
 func httpSection(v node) model.HTTP {
 	return model.HTTP{
-		Rename:    v.get("rename").keyValues(),
-		Endpoints: rows(v.get("endpoints"), httpEndpoint),
+		Rename:      v.get("rename").keyValues(),
+		Cut:         v.get("cut").strings(),
+		ClosedEnums: v.get("closed_enums").strings(),
+		Endpoints:   rows(v.get("endpoints"), httpEndpoint),
 		Withheld: list(v.get("withheld"), func(v node) *model.Withheld {
 			return &model.Withheld{Calls: v.get("calls").strings(), Advice: v.get("doc").str()}
 		}),

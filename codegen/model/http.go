@@ -5,9 +5,11 @@ import "net/http"
 // HTTP is how a domain appears in the HTTP API. A sessionless operation that no endpoint names gets one with its SDK
 // name and all its fields.
 type HTTP struct {
-	Rename    []KeyValue // fields that have another name in every endpoint
-	Endpoints []*Endpoint
-	Withheld  []*Withheld
+	Rename      []KeyValue // fields that have another name in every endpoint
+	Cut         []string   // bounds to which a request's strings are cut
+	ClosedEnums []string   // enumerations whose values the schemas of replies list
+	Endpoints   []*Endpoint
+	Withheld    []*Withheld
 }
 
 // Endpoint is a path of the HTTP API that differs from its operation.

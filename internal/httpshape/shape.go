@@ -63,6 +63,8 @@ type Member struct {
 	Default  string // JSON that stands for an absent member of a request
 	Fixed    bool   // a request cannot have it, so Default always applies
 	Negated  bool   // of a Bool
+	Cut      bool   // a String above Max is shortened, not rejected
+	Inlines  bool   // the Bool has no Path, and asks for the content of the reply's large bodies
 	OmitZero bool   // a reply leaves out the zero value
 	When     string // a reply has it only if the field at this Path is not zero
 

@@ -103,7 +103,10 @@ http:
   endpoints:
     upload:
       streams: upload
-      doc: Stores the raw request body as a file. Pass the reply as attachment, body_file or value_file within attachment_idle_ms.
+      doc: >-
+        Stores the raw request body as a file. Pass the reply as attachment, body_file or value_file within
+        attachment_idle_ms. Do not call it through a generated client without checking the reply's size: Java's library
+        native sends the path of a file in place of its content. A body up to http_body_bytes_max needs no upload.
       request:
         add:
           route: {type: string, required: true, doc: "The queue, keyspace, stream or call that the file is for."}

@@ -482,7 +482,11 @@ http:
       reply:
         inline: [row]
         optional: [expires_at]
-        describe: {row: Whether the key is present., expires_at: "When the key expires, if it does."}
+        require: [version]
+        describe:
+          row: Whether the key is present.
+          version: "The version, or 0 if the key is absent. Either works as if_version."
+          expires_at: "When the key expires, if it does."
     set:
       operation: write
       doc: Sets the value of a key, and returns its version once that is durable.

@@ -227,9 +227,20 @@ http:
     list:
       operation: list
       streams: json
-      doc: Returns all leases that match a selector, from one snapshot. The response is cut off if a later page fails.
-      request: {hide: [cursor, limit]}
-      reply: {rename: {items: leases}, hide: [next, live], describe: {items: The leases.}}
+      doc: >-
+        Returns the leases that match a selector. By default it returns all from one snapshot, and the response is cut off
+        if that fails. With page_size or after it returns one page in the order of routes, from its own snapshot.
+      request:
+        hide: [cursor, limit]
+        add:
+          page_size: {type: count, bound: lease_list_page_max, doc: The most leases of a page.}
+          after: {type: string, bound: route_bytes_max, doc: The member next of the previous page.}
+      reply:
+        rename: {items: leases}
+        hide: [next, live]
+        describe: {items: The leases.}
+        add:
+          next: {type: string, doc: "The last route of this page, if another page follows."}
   withheld:
     - {calls: [acquire, renew, extend, release], doc: "A lease belongs to a session. Use kv.hold, kv.extend and kv.release."}
     - {calls: [subscribe, unsubscribe, observe], doc: Poll lease.list or lease.query.}

@@ -270,6 +270,7 @@ messages:
     clauses: [H-19]
 
 http:
+  closed_enums: [missed_policy]
   endpoints:
     define: {operation: define, request: {optional: [payload]}}
   withheld:

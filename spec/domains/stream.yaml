@@ -709,11 +709,12 @@ messages:
 
 http:
   rename: {concrete_route: route, discriminator: type}
+  closed_enums: [consumer_order, consumer_state]
   endpoints:
     append:
       operation: append_batch
       custom: true
-      doc: Appends records to one stream, all or none, and returns once they are durable. They share 64 KiB; commit.apply takes more.
+      doc: Appends records to one stream, all or none, and returns once they are durable. Apart from bodies above 32 KiB, they share 64 KiB; commit.apply takes more.
       request:
         optional: [records.metadata, records.discriminator]
         defaults: {wait: 5s}
@@ -745,6 +746,8 @@ http:
         add:
           selector: {type: selector, required: true, doc: The streams.}
           from: {type: long, doc: "First offset to examine, in the selector's scope."}
+          last_event_id: {type: string, doc: "Stands for the header Last-Event-ID, which a new EventSource cannot set. The header overrides it."}
+          inline: {type: bool, doc: "Sends a large body within its record, up to http_body_bytes_max."}
   withheld:
     - {calls: [begin, begin_wait, commit, rollback, writer], doc: An append session needs a connection. Use stream.append.}
     - {calls: [subscribe, unsubscribe], doc: Use stream.follow.}

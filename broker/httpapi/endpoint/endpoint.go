@@ -152,7 +152,21 @@ func (e *Endpoint) Call(ctx context.Context, s Session, r Request) (Result, erro
 		x.blame(err)
 		return Result{}, err
 	}
-	return Result{JSON: appendJSON(make([]byte, 0, 128), e.shape.Reply, reply), Undo: x.undo}, nil
+	text := appendJSON(make([]byte, 0, 128), e.shape.Reply, reply)
+	if !x.inline {
+		return Result{JSON: text, Undo: x.undo}, nil
+	}
+	contents, err := x.readBodies(ctx, reply, len(text))
+	if err != nil {
+		if x.undo != nil {
+			x.undo(ctx)
+		}
+		return Result{}, err
+	}
+	if len(contents) > 0 {
+		text = appendJSONWith(text[:0], e.shape.Reply, reply, contents)
+	}
+	return Result{JSON: text, Undo: x.undo}, nil
 }
 
 // Parse reads the JSON request of a streaming endpoint, which must exist, into the request of its operation.

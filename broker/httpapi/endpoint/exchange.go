@@ -18,6 +18,7 @@ type exchange struct {
 	endpoint *Endpoint
 	session  Session
 	undo     func(context.Context)
+	inline   bool // the reply is to hold its large bodies
 }
 
 // plain is the flow of an endpoint that is one wire request with its reply.
@@ -29,7 +30,8 @@ func plain(ctx context.Context, x *exchange) (any, error) {
 	return reply, x.call(ctx, wire.MessageType(x.endpoint.shape.Type), request, reply)
 }
 
-// parse reads the request into a pointer to a struct, and checks the files that no domain will see.
+// parse reads the request into a pointer to a struct, checks the files that no domain will see, and uploads the
+// bodies that do not fit.
 func (x *exchange) parse(ctx context.Context, into any) error {
 	var p parser
 	if err := p.parse(x.endpoint.shape, x.Request, into); err != nil {
@@ -40,7 +42,8 @@ func (x *exchange) parse(ctx context.Context, into any) error {
 			return err
 		}
 	}
-	return nil
+	x.inline = p.inline
+	return x.moveLargeBodies(ctx, &p, into)
 }
 
 // call sends a wire request and decodes its reply.
@@ -80,7 +83,7 @@ func (x *exchange) encode(request wire.Value) (value []byte, err error) {
 	_, text, _ := strings.Cut(fault.Error(), ": ")
 	name := fault.Field.Name[strings.LastIndexByte(fault.Field.Name, '.')+1:]
 	if m, _, _ := findMember(x.endpoint.shape.Request, name); m != nil {
-		return nil, Invalid(name, "%s%s", text, uploadAdvice(m))
+		return nil, Invalid(name, "%s", text)
 	}
 	return nil, Invalid("", "%v", fault)
 }

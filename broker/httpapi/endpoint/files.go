@@ -46,9 +46,13 @@ func (p *parser) file(m *httpshape.Member, text []byte, owner reflect.Value) err
 		const format = "must be at most %d (attachment_body_bytes_max)"
 		return within("size", fmt.Errorf(format, bounds.AttachmentBodyBytesMax))
 	}
-	entry := appendItem(fieldToSet(p.root, "Files"+httpshape.Flagged))
-	entry.Set(reflect.ValueOf(file{Index: uint32(p.item), IsBody: isBody, ID: named.ID, Size: named.Size}).Convert(entry.Type()))
+	p.addFile(file{Index: uint32(p.item), IsBody: isBody, ID: named.ID, Size: named.Size})
 	return nil
+}
+
+func (p *parser) addFile(f file) {
+	entry := appendItem(fieldToSet(p.root, "Files"+httpshape.Flagged))
+	entry.Set(reflect.ValueOf(f).Convert(entry.Type()))
 }
 
 // checkFile rejects an unknown file or a wrong size.
@@ -69,15 +73,7 @@ func (x *exchange) checkFile(ctx context.Context, member string, f file) error {
 	return nil
 }
 
-// uploadAdvice ends the error of bytes that are too long, if they may be a file.
-func uploadAdvice(m *httpshape.Member) string {
-	if !m.Large {
-		return ""
-	}
-	return "; use attachment.upload and " + m.Name + httpshape.FileSuffix
-}
-
-// filesOf returns the files of a reply.
+// filesOf returns the files of a request or reply.
 func filesOf(reply reflect.Value) (files []file) {
 	list := reply.FieldByName("Files")
 	if list.Kind() != reflect.Slice || !list.Type().Elem().ConvertibleTo(reflect.TypeFor[file]()) {

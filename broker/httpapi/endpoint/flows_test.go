@@ -66,7 +66,7 @@ func TestIdempotencyKeyIsTheKeyOfASend(t *testing.T) {
 	c.ok("queue.send", jobs+`,"body":"x","key":"k"`, id[1:], `"duplicate":true`)
 	keyed.expect(400, "queue.send", jobs+`,"body":"x","key":"other"`, "differs")
 	keyed.expect(400, "kv.increment", keys+`,"key":"n","amount":1`, "has no idempotency key")
-	keyed.ok("kv.get", keys+`,"key":"n"`, `{"found":false}`)
+	keyed.ok("kv.get", keys+`,"key":"n"`, `{"found":false,"version":"0"}`)
 }
 
 func TestTraceContextReachesTheJobIfItHasRoom(t *testing.T) {

@@ -25,6 +25,7 @@ type parser struct {
 	arrays int    // how many arrays enclose the current value
 
 	emptyFiles []emptyFile
+	inline     bool // the value of the member that Inlines
 }
 
 // memberError is an error at a path, which grows as the error leaves each enclosing value.
@@ -177,6 +178,10 @@ func (p *parser) member(m *httpshape.Member, index int, found []given, owner ref
 
 func (p *parser) value(m *httpshape.Member, suffix string, text []byte, owner reflect.Value) error {
 	switch {
+	case m.Inlines:
+		return p.scalar(m, suffix, text, reflect.ValueOf(&p.inline).Elem())
+	case m.Cut:
+		return p.cutText(m, text, fieldToSet(owner, m.Path))
 	case m.Kind == httpshape.Array:
 		return p.array(m, suffix, text, owner)
 	case m.Kind == httpshape.Attachment, suffix == httpshape.FileSuffix:
@@ -246,8 +251,8 @@ func (p *parser) checkCount(m *httpshape.Member, count int) error {
 }
 
 func (p *parser) checkSize(m *httpshape.Member, size int) error {
-	if most := p.most(m); m.Limit != "" && uint64(size) > most {
-		return fmt.Errorf("has %d bytes, but at most %d fit (%s)%s", size, most, m.Limit, uploadAdvice(m))
+	if most := p.most(m); m.Limit != "" && !m.Large && uint64(size) > most {
+		return fmt.Errorf("has %d bytes, but at most %d fit (%s)", size, most, m.Limit)
 	}
 	return nil
 }

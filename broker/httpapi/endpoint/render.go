@@ -16,8 +16,9 @@ import (
 
 // renderer writes a wire value as JSON.
 type renderer struct {
-	out   []byte
-	files []file
+	out      []byte
+	files    []file
+	contents map[int]content // by item, the large bodies to write in place of their files
 }
 
 // noItem is the item index outside of every array. A file's index counts in the outermost array, or is 0 without one.
@@ -25,8 +26,12 @@ const noItem = -1
 
 // appendJSON appends a pointer to a struct as one line of JSON.
 func appendJSON(dst []byte, members []httpshape.Member, source any) []byte {
+	return appendJSONWith(dst, members, source, nil)
+}
+
+func appendJSONWith(dst []byte, members []httpshape.Member, source any, contents map[int]content) []byte {
 	root := reflect.ValueOf(source).Elem()
-	r := renderer{out: dst, files: filesOf(root)}
+	r := renderer{out: dst, files: filesOf(root), contents: contents}
 	r.object(members, root, noItem)
 	return r.out
 }
@@ -69,9 +74,13 @@ func (r *renderer) file(m *httpshape.Member, item int) bool {
 	if !m.Large && m.Kind != httpshape.Attachment {
 		return false
 	}
+	body, inline := r.contents[max(item, 0)]
 	switch f := findFile(r.files, max(item, 0), m.Large); {
 	case f == nil:
 		return false
+	case m.Large && inline:
+		r.key(m.Name, body.suffix)
+		r.out = append(r.out, body.quoted...)
 	case m.Large:
 		r.key(m.Name, httpshape.FileSuffix)
 		r.out = appendFile(r.out, f)

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/internal/httpshape"
 	"github.com/fitzwire/fitz/internal/input"
@@ -56,6 +58,17 @@ func (p *parser) scalar(m *httpshape.Member, suffix string, value []byte, target
 		return err
 	}
 	return checkGrammar(m, text)
+}
+
+// cutText reads a string that only informs people, such as a stack trace. Like the SDKs, it shortens the string and
+// replaces half of a surrogate pair, because a rejection would keep the job from being settled.
+func (p *parser) cutText(m *httpshape.Member, value []byte, target reflect.Value) error {
+	var text string
+	if json.Unmarshal(value, &text) != nil || value[0] != '"' {
+		return errors.New("must be a string")
+	}
+	target.SetString(codec.CutText(text, int(p.most(m))))
+	return nil
 }
 
 // checkGrammar rejects an invalid route or selector before the broker does, so that the error names its member.

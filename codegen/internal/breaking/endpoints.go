@@ -117,7 +117,7 @@ func requestChange(before, after *httpapi.Member) string {
 		return ""
 	case after == nil, after.Fixed && !before.Fixed:
 		return "is removed or renamed"
-	case before.Kind != after.Kind, before.Negated != after.Negated, before.Large && !after.Large:
+	case before.Kind != after.Kind, before.Negated != after.Negated, before.Large && !after.Large, before.Cut && !after.Cut:
 		return "changes its type"
 	case after.Required && !before.Required:
 		return "becomes required"
@@ -131,11 +131,13 @@ func requestChange(before, after *httpapi.Member) string {
 
 func replyChange(before, after *httpapi.Member) string {
 	switch {
+	case before == nil && after.Closed && after.Kind == "":
+		return "is a new value of a closed enumeration, on which generated clients throw; put it into a new member"
 	case before == nil:
 		return ""
 	case after == nil:
 		return "is removed or renamed"
-	case before.Kind != after.Kind, before.Negated != after.Negated, after.Large && !before.Large:
+	case before.Kind != after.Kind, before.Negated != after.Negated, after.Large && !before.Large, before.Closed && !after.Closed:
 		return "changes its type"
 	case before.Required && !after.Required:
 		return "may be absent"

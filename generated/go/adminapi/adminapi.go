@@ -579,6 +579,14 @@ type QueueJob struct {
 	ResultSize uint64 `json:"result_size,omitempty"`
 	// True if its result was not stored because storage was full.
 	ResultDropped bool `json:"result_dropped,omitempty"`
+	// Its limit of attempts.
+	MaxAttempts uint32 `json:"max_attempts,omitempty"`
+	// Its priority in decimal digits, unless that is 0.
+	Priority string `json:"priority,omitempty"`
+	// When a delayed job becomes ready, or when the step that it waits for times out, RFC 3339.
+	ReadyAt string `json:"ready_at,omitempty"`
+	// When an unfinished job expires, RFC 3339.
+	ExpiresAt string `json:"expires_at,omitempty"`
 }
 
 // Values of state of queue_job.

@@ -41,6 +41,17 @@ const (
 	// HTTPBodiesTotalBytesMax: bytes of HTTP bodies in memory, per broker. An operator may change it. Beyond it: 503 with
 	// Retry-After.
 	HTTPBodiesTotalBytesMax = 67108864
+	// HTTPSmallBodyBytes: bytes of HTTP bodies in memory, per HTTP request. Beyond it: the rest counts for
+	// http_bodies_total_bytes_max.
+	HTTPSmallBodyBytes = 32768
+	// HTTPQueryTokenMsMax: ms until the JWT expires, per access_token of an event stream. Beyond it: 401.
+	HTTPQueryTokenMsMax = 600000
+	// HTTPVerifiedTokensBytesMax: bytes of JWTs whose verification is remembered, per broker. An operator may change it.
+	// Beyond it: a random one is forgotten, and verified again at its next request.
+	HTTPVerifiedTokensBytesMax = 4194304
+	// HTTPAuditedSignInsMax: credentials whose sign-in is audited, per HTTP connection. Beyond it: all are forgotten, and
+	// audited again at their next request.
+	HTTPAuditedSignInsMax = 256
 	// HTTPJSONDepthMax: nested arrays and objects, per HTTP request. Beyond it: 400.
 	HTTPJSONDepthMax = 64
 	// HTTPWaitMsMax: ms of a wait or an RPC timeout, per HTTP request. An operator may change it. Beyond it: 400.
@@ -1072,6 +1083,10 @@ var All = []Bound{
 	{Name: "http_header_bytes_max", Default: HTTPHeaderBytesMax, Least: 1, Unit: "bytes", Scope: "WebSocket upgrade", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "431 and close", Because: "an unauthenticated peer must not choose how much the broker buffers"},
 	{Name: "http_body_bytes_max", Default: HTTPBodyBytesMax, Least: 1, Unit: "bytes of JSON", Scope: "HTTP request", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "413 and close", Because: "a JSON body is held whole; larger payloads are uploaded as raw bodies"},
 	{Name: "http_bodies_total_bytes_max", Default: HTTPBodiesTotalBytesMax, Least: 1, Unit: "bytes of HTTP bodies in memory", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "503 with Retry-After", Because: "per-request limits alone do not protect the broker's memory"},
+	{Name: "http_small_body_bytes", Default: HTTPSmallBodyBytes, Unit: "bytes of HTTP bodies in memory", Scope: "HTTP request", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the rest counts for http_bodies_total_bytes_max", Because: "a heartbeat or a job's result must not wait for room that slow large bodies hold; connections_max limits the sum"},
+	{Name: "http_query_token_ms_max", Default: HTTPQueryTokenMsMax, Unit: "ms until the JWT expires", Scope: "access_token of an event stream", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "401", Because: "proxies and browsers record URLs"},
+	{Name: "http_verified_tokens_bytes_max", Default: HTTPVerifiedTokensBytesMax, Least: 1, Unit: "bytes of JWTs whose verification is remembered", Scope: "broker", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "a random one is forgotten, and verified again at its next request", Because: "checking a signature costs more than most requests"},
+	{Name: "http_audited_sign_ins_max", Default: HTTPAuditedSignInsMax, Unit: "credentials whose sign-in is audited", Scope: "HTTP connection", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "all are forgotten, and audited again at their next request", Because: "a proxy sends the requests of many users over one connection"},
 	{Name: "http_json_depth_max", Default: HTTPJSONDepthMax, Unit: "nested arrays and objects", Scope: "HTTP request", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "400", Because: "a peer must not choose how deep a parser recurses"},
 	{Name: "http_wait_ms_max", Default: HTTPWaitMsMax, Least: 30000, Unit: "ms of a wait or an RPC timeout", Scope: "HTTP request", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "400", Because: "a waiting request occupies a connection, and has no heartbeat that shows its client to be alive"},
 	{Name: "http_idle_ms", Default: HTTPIdleMs, Least: 1000, Unit: "ms without a request", Scope: "HTTP connection", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClose, Beyond: "close", Because: "an idle connection counts for connections_max"},

@@ -17,6 +17,7 @@ type Limits struct {
 	HTTPHeaderBytesMax                 int64 // bytes
 	HTTPBodyBytesMax                   int64 // bytes of JSON
 	HTTPBodiesTotalBytesMax            int64 // bytes of HTTP bodies in memory
+	HTTPVerifiedTokensBytesMax         int64 // bytes of JWTs whose verification is remembered
 	HTTPWaitMsMax                      int64 // ms of a wait or an RPC timeout
 	HTTPIdleMs                         int64 // ms without a request
 	HTTPEventKeepaliveMs               int64 // ms without an event
@@ -235,6 +236,7 @@ func Default() Limits {
 		HTTPHeaderBytesMax:                 HTTPHeaderBytesMax,
 		HTTPBodyBytesMax:                   HTTPBodyBytesMax,
 		HTTPBodiesTotalBytesMax:            HTTPBodiesTotalBytesMax,
+		HTTPVerifiedTokensBytesMax:         HTTPVerifiedTokensBytesMax,
 		HTTPWaitMsMax:                      HTTPWaitMsMax,
 		HTTPIdleMs:                         HTTPIdleMs,
 		HTTPEventKeepaliveMs:               HTTPEventKeepaliveMs,
@@ -494,6 +496,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.HTTPBodyBytesMax
 	case "http_bodies_total_bytes_max":
 		return &l.HTTPBodiesTotalBytesMax
+	case "http_verified_tokens_bytes_max":
+		return &l.HTTPVerifiedTokensBytesMax
 	case "http_wait_ms_max":
 		return &l.HTTPWaitMsMax
 	case "http_idle_ms":

@@ -18,6 +18,8 @@ var OpenAPI string
 var All = []httpshape.Endpoint{
 	{Name: "lease.list", Type: 410, ReadOnly: true, Streamed: true, Request: []httpshape.Member{
 		{Name: "selector", Kind: "selector", Path: "Selector", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "lease"},
+		{Name: "page_size", Kind: "integer", Path: "PageSize", Min: 1, Max: 500, Limit: "lease_list_page_max"},
+		{Name: "after", Kind: "string", Path: "After", Max: 4096, Limit: "route_bytes_max"},
 	}, Reply: []httpshape.Member{
 		{Name: "leases", Kind: "array", Path: "Items", Required: true, Members: []httpshape.Member{
 			{Kind: "object", Members: []httpshape.Member{
@@ -29,6 +31,7 @@ var All = []httpshape.Endpoint{
 				{Name: "renewals", Kind: "integer", Path: "Renewals", Required: true},
 			}},
 		}},
+		{Name: "next", Kind: "string", Path: "Next", OmitZero: true},
 	}},
 	{Name: "lease.query", Type: 403, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "lease"},
@@ -58,9 +61,10 @@ var All = []httpshape.Endpoint{
 	{Name: "kv.get", Type: 112, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "kv"},
 		{Name: "key", Kind: "bytes", Path: "Key", Required: true, Max: 16384, Limit: "kv_key_bytes_max"},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "found", Kind: "found", Path: "Row?", Required: true},
-		{Name: "version", Kind: "long", Path: "Row?.Version"},
+		{Name: "version", Kind: "long", Path: "Row?.Version", Required: true},
 		{Name: "value", Kind: "bytes", Path: "Row?.Value", Large: true},
 		{Name: "attachment", Kind: "attachment"},
 		{Name: "expires_at", Kind: "time", Path: "ExpiresAt", OmitZero: true},
@@ -119,6 +123,7 @@ var All = []httpshape.Endpoint{
 		{Name: "reverse", Kind: "bool", Path: "Reverse"},
 		{Name: "prefix", Kind: "bytes", Path: "Prefix", Max: 16384, Limit: "kv_key_bytes_max"},
 		{Name: "after", Kind: "bytes", Path: "After", Max: 16384, Limit: "kv_key_bytes_max"},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "pairs", Kind: "array", Path: "Pairs", Required: true, Members: []httpshape.Member{
 			{Kind: "object", Members: []httpshape.Member{
@@ -243,6 +248,7 @@ var All = []httpshape.Endpoint{
 		{Name: "count", Kind: "integer", Path: "Batch", Default: "\"1\"", Min: 1, Max: 1024, Limit: "queue_batch_max"},
 		{Name: "wait", Kind: "duration", Path: "Wait", Default: "\"0s\"", Max: 30, Limit: "queue_wait_secs_max", Unit: 1000, Waits: true},
 		{Name: "attachments", Kind: "bool", Path: "Attachments?", Default: "true"},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "jobs", Kind: "array", Path: "Deliveries", Required: true, Members: []httpshape.Member{
 			{Kind: "object", Members: []httpshape.Member{
@@ -276,7 +282,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.progress", Type: 223, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Required: true},
-		{Name: "progress", Kind: "string", Path: "Progress", Required: true, Max: 256, Limit: "queue_progress_bytes_max"},
+		{Name: "progress", Kind: "string", Path: "Progress", Required: true, Cut: true, Max: 256, Limit: "queue_progress_bytes_max"},
 	}},
 	{Name: "queue.await_step", Type: 236, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -301,7 +307,7 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "failure", Kind: "object", Path: "Failure", Required: true, Members: []httpshape.Member{
 			{Name: "error_type", Kind: "string", Path: "ErrorType", Max: 128, Limit: "queue_error_type_bytes_max"},
-			{Name: "reason", Kind: "string", Path: "Reason", Required: true, Max: 1024, Limit: "queue_reason_bytes_max"},
+			{Name: "reason", Kind: "string", Path: "Reason", Required: true, Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 			{Name: "timed_out", Kind: "bool", Path: "TimedOut"},
 			{Name: "still_running", Kind: "bool", Path: "StillRunning"},
 			{Name: "abandoned", Kind: "bool", Path: "Abandoned"},
@@ -344,7 +350,7 @@ var All = []httpshape.Endpoint{
 			{Name: "release", Number: 4},
 		}},
 		{Name: "delay", Kind: "duration", Path: "Settlements*.Delay?", Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
-		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 		{Name: "undecodable", Kind: "bool", Path: "Settlements*.Undecodable?"},
 		{Name: "pause", Kind: "duration", Path: "Settlements*.Pause?", Min: 1, Max: 86400000, Limit: "queue_worker_pause_ms_max", Unit: 1},
 		{Name: "pause_queue", Kind: "bool", Path: "Settlements*.PauseQueue?"},
@@ -359,7 +365,7 @@ var All = []httpshape.Endpoint{
 			{Name: "snooze", Number: 3},
 			{Name: "release", Number: 4},
 		}},
-		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 	}},
 	{Name: "queue.snooze", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -548,6 +554,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.read_body", Type: 216, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Large: true},
 		{Name: "attachment", Kind: "attachment"},
@@ -713,7 +720,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.dead_letter", Type: 230, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
-		{Name: "reason", Kind: "string", Path: "Reason?", Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "reason", Kind: "string", Path: "Reason?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 	}},
 	{Name: "queue.retry_now", Type: 231, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -854,6 +861,7 @@ var All = []httpshape.Endpoint{
 			{Kind: "string"},
 		}},
 		{Name: "type_prefix", Kind: "string", Path: "TypePrefix", Max: 512, Limit: "stream_discriminator_bytes_max"},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "data_id", Kind: "long", Path: "DataID", Required: true},
 		{Name: "next", Kind: "long", Path: "Next", Required: true},
@@ -880,6 +888,7 @@ var All = []httpshape.Endpoint{
 	}},
 	{Name: "stream.last", Type: 605, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "selector", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},
+		{Name: "inline", Kind: "bool", Inlines: true},
 	}, Reply: []httpshape.Member{
 		{Name: "found", Kind: "found", Path: "Entry?", Required: true},
 		{Name: "resource_offset", Kind: "long", Path: "Entry?.ResourceOffset"},

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x2b19166e8447e4e4
+	SpecFingerprint uint64 = 0x25d641b9a592f3d8
 	HelloVersion           = 1
 )
 

@@ -83,7 +83,16 @@ func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
 		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
 		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
 		Result:     base64.StdEncoding.EncodeToString(r.Result[:min(len(r.Result), maxBytes)]),
-		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped,
+		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
+	}
+	if r.Priority != 0 {
+		job.Priority = strconv.Itoa(int(r.Priority))
+	}
+	if r.HasReadyAt {
+		job.ReadyAt = domain.FormatMs(int64(r.ReadyAt))
+	}
+	if r.HasExpiresAt {
+		job.ExpiresAt = domain.FormatMs(int64(r.ExpiresAt))
 	}
 	if r.HasSentAt {
 		job.SentAt = domain.FormatMs(int64(r.SentAt))

@@ -43,6 +43,18 @@ pub const HTTP_BODY_BYTES_MAX: u64 = 1048576;
 /// Bytes of HTTP bodies in memory, per broker.
 pub const HTTP_BODIES_TOTAL_BYTES_MAX: u64 = 67108864;
 
+/// Bytes of HTTP bodies in memory, per HTTP request.
+pub const HTTP_SMALL_BODY_BYTES: u64 = 32768;
+
+/// Ms until the JWT expires, per access_token of an event stream.
+pub const HTTP_QUERY_TOKEN_MS_MAX: u64 = 600000;
+
+/// Bytes of JWTs whose verification is remembered, per broker.
+pub const HTTP_VERIFIED_TOKENS_BYTES_MAX: u64 = 4194304;
+
+/// Credentials whose sign-in is audited, per HTTP connection.
+pub const HTTP_AUDITED_SIGN_INS_MAX: u64 = 256;
+
 /// Nested arrays and objects, per HTTP request.
 pub const HTTP_JSON_DEPTH_MAX: u64 = 64;
 

@@ -42,6 +42,18 @@ export const httpBodyBytesMax = 1048576;
 /** Bytes of HTTP bodies in memory, per broker. */
 export const httpBodiesTotalBytesMax = 67108864;
 
+/** Bytes of HTTP bodies in memory, per HTTP request. */
+export const httpSmallBodyBytes = 32768;
+
+/** Ms until the JWT expires, per access_token of an event stream. */
+export const httpQueryTokenMsMax = 600000;
+
+/** Bytes of JWTs whose verification is remembered, per broker. */
+export const httpVerifiedTokensBytesMax = 4194304;
+
+/** Credentials whose sign-in is audited, per HTTP connection. */
+export const httpAuditedSignInsMax = 256;
+
 /** Nested arrays and objects, per HTTP request. */
 export const httpJsonDepthMax = 64;
 

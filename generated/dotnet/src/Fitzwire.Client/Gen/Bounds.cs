@@ -49,6 +49,18 @@ internal static class Bounds
     /// <summary>Bytes of HTTP bodies in memory, per broker.</summary>
     public const int HttpBodiesTotalBytesMax = 67108864;
 
+    /// <summary>Bytes of HTTP bodies in memory, per HTTP request.</summary>
+    public const int HttpSmallBodyBytes = 32768;
+
+    /// <summary>Ms until the JWT expires, per access_token of an event stream.</summary>
+    public const int HttpQueryTokenMsMax = 600000;
+
+    /// <summary>Bytes of JWTs whose verification is remembered, per broker.</summary>
+    public const int HttpVerifiedTokensBytesMax = 4194304;
+
+    /// <summary>Credentials whose sign-in is audited, per HTTP connection.</summary>
+    public const int HttpAuditedSignInsMax = 256;
+
     /// <summary>Nested arrays and objects, per HTTP request.</summary>
     public const int HttpJsonDepthMax = 64;
 

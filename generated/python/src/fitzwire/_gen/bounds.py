@@ -47,6 +47,18 @@ HTTP_BODY_BYTES_MAX: Final = 1048576
 HTTP_BODIES_TOTAL_BYTES_MAX: Final = 67108864
 """Bytes of HTTP bodies in memory, per broker."""
 
+HTTP_SMALL_BODY_BYTES: Final = 32768
+"""Bytes of HTTP bodies in memory, per HTTP request."""
+
+HTTP_QUERY_TOKEN_MS_MAX: Final = 600000
+"""Ms until the JWT expires, per access_token of an event stream."""
+
+HTTP_VERIFIED_TOKENS_BYTES_MAX: Final = 4194304
+"""Bytes of JWTs whose verification is remembered, per broker."""
+
+HTTP_AUDITED_SIGN_INS_MAX: Final = 256
+"""Credentials whose sign-in is audited, per HTTP connection."""
+
 HTTP_JSON_DEPTH_MAX: Final = 64
 """Nested arrays and objects, per HTTP request."""
 
