@@ -15,7 +15,7 @@ type object = map[string]any
 // OpenAPI returns the API's description in OpenAPI 3.1. It gives each member one JSON type and no default, because
 // client generators make awkward types of alternatives, and send defaults that conflict with other members.
 func (api *API) OpenAPI() ([]byte, error) {
-	components := object{"Problem": problemSchema(), "StoredFile": fileSchema()}
+	components := object{"Problem": problemSchema(), "StoredFile": fileSchema(), parentName: parentSchema()}
 	paths := object{"/v1/openapi.json": object{"get": object{
 		"operationId": "openapi", "tags": []string{"meta"}, "summary": "Returns this document",
 		"description": "Returns this document.",

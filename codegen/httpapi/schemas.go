@@ -49,15 +49,33 @@ func (s schemas) object(name string, members []*Member) object {
 	if required != nil {
 		schema["required"] = required
 	}
-	schema["additionalProperties"] = laterMembers()
-	if s.isRequest {
-		schema["additionalProperties"] = false
+	if !s.isRequest {
+		return opened(schema)
+	}
+	schema["additionalProperties"] = false
+	return schema
+}
+
+// opened lets an object have the members of a later release, in the one form that suits Java's libraries in
+// openapi-generator 7.14. The default one ignores additionalProperties: true, so that is a schema. The library native
+// then makes the class a HashMap, whose getters return null, unless the class has another parent.
+func opened(schema object) object {
+	schema["additionalProperties"] = object{"description": "A member that a later release has added."}
+	if len(schema["properties"].(object)) > 0 {
+		schema["allOf"] = []object{ref(parentName)}
 	}
 	return schema
 }
 
-// laterMembers opens an object. It is a schema, because openapi-generator 7.14 treats true as false.
-func laterMembers() object { return object{"description": "A member that a later release has added."} }
+const parentName = "OpenObject"
+
+// parentSchema is the parent of opened objects. It allows any object, but without allOf it would get no class.
+func parentSchema() object {
+	return object{
+		"type": "object", "allOf": []object{{"type": "object"}}, "x-parent": true,
+		"description": "An object to which a later release may add members.",
+	}
+}
 
 func (s schemas) property(owner string, m *Member, suffix string) object {
 	schema, doc := s.value(owner+pascal(m.Name), m, suffix), s.describe(m, s.isRequest)
@@ -160,9 +178,8 @@ func (s schemas) limited(schema object, keyword string, m *Member) object {
 }
 
 func problemSchema() object {
-	return object{
+	return opened(object{
 		"type": "object", "required": []string{"title", "status", "code", "detail", "retryable", "outcome"},
-		"additionalProperties": laterMembers(),
 		"properties": object{
 			"title":     object{"type": "string", "description": "The name of the status."},
 			"status":    object{"type": "integer", "description": "The HTTP status."},
@@ -175,17 +192,16 @@ func problemSchema() object {
 				"description": "With unknown, the request may have been applied.",
 			},
 		},
-	}
+	})
 }
 
 func fileSchema() object {
-	return object{
+	return opened(object{
 		"type": "object", "required": []string{"id", "size"}, "description": "A large body or an attachment.",
-		"additionalProperties": laterMembers(),
 		"properties": object{
 			"id":   object{"type": "string", "pattern": uuidPattern},
 			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes."},
 			"url":  object{"type": "string", "description": "Where to download it. A request ignores it."},
 		},
-	}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -184,6 +185,9 @@ func valuesOf(value any) (all []string) {
 	return all
 }
 
+// anyObject is the allOf that only gives generated classes a parent, and demands nothing.
+var anyObject = []any{jsonSchema{"$ref": "#/components/schemas/OpenObject"}}
+
 // constraints returns what a schema demands of a value, as in "values maxLength=64 type=string".
 func constraints(of jsonSchema) (string, error) {
 	all := []string{"values"}
@@ -193,6 +197,10 @@ func constraints(of jsonSchema) (string, error) {
 		case "additionalProperties":
 			if of[keyword] == false {
 				all = append(all, keyword+"=false")
+			}
+		case "allOf":
+			if !reflect.DeepEqual(of[keyword], anyObject) {
+				return "", errors.New("the guard cannot compare this allOf; add it to tools/cmd/sdkparity/openapi.go")
 			}
 		case "type", "format", "pattern", "enum", "required", "minimum", "maximum", "minLength", "maxLength",
 			"minItems", "maxItems", "minProperties", "maxProperties":
