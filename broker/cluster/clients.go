@@ -82,10 +82,9 @@ func (n *Node) serveClient(listener config.Listener, nc net.Conn) {
 		n.metrics.RelayedConnections.Inc()
 		defer n.metrics.RelayedConnections.Dec()
 		defer context.AfterFunc(n.ctx, func() { reset(nc) })()
-		var observer link.Observer
-		if requests := n.front.FollowRelayed(listener); requests != nil {
-			defer requests.Close()
-			observer = requests
+		observer := n.front.FollowRelayed(listener)
+		if observer != nil {
+			defer observer.Close()
 		}
 		relay.Pump(n.draining, nc, time.Duration(n.options.Config.Limits.SessionWriteTimeoutMs)*time.Millisecond, observer)
 	}

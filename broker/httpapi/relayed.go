@@ -11,7 +11,7 @@ import (
 
 // Relayed follows the requests and responses of a plaintext connection that a follower relays, so that the
 // follower can answer when the leader fails (CL-11). It only looks at the bytes, so the leader can be of any
-// release. It is safe for concurrent use.
+// release. It implements transport.RelayObserver, and is safe for concurrent use.
 //
 // It stops following at a WebSocket upgrade, a pipelined request or anything malformed. Such a connection is
 // reset, like one whose response has begun.

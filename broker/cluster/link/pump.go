@@ -14,24 +14,13 @@ import (
 	"github.com/fitzwire/fitz/internal/poison"
 )
 
-// Observer sees the bytes of a relayed connection before they are passed on, and can answer the client in
-// place of a leader that has failed.
-type Observer interface {
-	FromClient(p []byte)
-	FromLeader(p []byte)
-	// CanAnswer reports whether to call Answer, after the leader has closed in order or the link has failed.
-	CanAnswer(leaderClosed bool) bool
-	// Answer has the connection to itself, and reports whether to close it in order.
-	Answer(client net.Conn) (orderly bool)
-}
-
 // Pump is the follower's part of a relay. It copies bytes both ways until the leader closes the link,
 // and closes both connections. The client sees an orderly end only if the leader has sent one, because
 // existing clients can take it for a rejected token (C-26).
 //
 // When leaving ends, the leader is asked to send the client away. A client that reads nothing for
 // patience is reset. The observer may be nil.
-func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Duration, observer Observer) {
+func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Duration, observer transport.RelayObserver) {
 	defer context.AfterFunc(leaving, func() { r.signal(frameLeaving) })()
 	transport.LimitUnsent(client, bounds.SessionUnsentBytes)
 	var upstream sync.WaitGroup
@@ -59,7 +48,7 @@ func (r *Relay) Pump(leaving context.Context, client net.Conn, patience time.Dur
 }
 
 // pumpUp copies to the leader, and tells it how the client's side has ended.
-func (r *Relay) pumpUp(client net.Conn, observer Observer) {
+func (r *Relay) pumpUp(client net.Conn, observer transport.RelayObserver) {
 	var b buffer
 	for {
 		n, err := b.read(client)
@@ -92,7 +81,7 @@ func (r *Relay) clientEnded(err error) {
 // pumpDown copies to the client. It reports whether the leader has ended in order, and whether the client
 // has taken every byte. After the client has gone it reads on, because closing the link could discard the
 // frame that says so.
-func (r *Relay) pumpDown(client net.Conn, patience time.Duration, observer Observer) (orderly, delivered bool) {
+func (r *Relay) pumpDown(client net.Conn, patience time.Duration, observer transport.RelayObserver) (orderly, delivered bool) {
 	var b buffer
 	var failed error
 	for {

@@ -46,7 +46,7 @@ func (f *Server) rejectingAPI(l config.Listener) *httpapi.Server {
 }
 
 // FollowRelayed is broker.Front.FollowRelayed.
-func (f *Server) FollowRelayed(l config.Listener) *httpapi.Relayed {
+func (f *Server) FollowRelayed(l config.Listener) transport.RelayObserver {
 	if !l.HTTPAPI || l.TLS != nil {
 		return nil
 	}
