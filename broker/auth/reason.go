@@ -29,6 +29,7 @@ const (
 	ReasonNoPrincipal          Reason = "no principal matches"
 	ReasonTicket               Reason = "ticket unknown or ended"
 	ReasonRevoked              Reason = "token revoked"
+	ReasonUnfitForURL          Reason = "access_token must only read, and expire within http_query_token_ms_max"
 )
 
 // Reasons are all of them.
@@ -36,7 +37,7 @@ var Reasons = []Reason{
 	ReasonTokenMissing, ReasonTokenTooLong, ReasonTokenMalformed, ReasonAlgorithm, ReasonIssuer, ReasonKey, ReasonSignature,
 	ReasonExpiryMissing, ReasonExpired, ReasonNotYetValid, ReasonAudience, ReasonSubject, ReasonFamily, ReasonPermissionsMissing,
 	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal, ReasonTicket,
-	ReasonRevoked, ReasonType,
+	ReasonRevoked, ReasonType, ReasonUnfitForURL,
 }
 
 // Refusal is the error of a token that was refused.

@@ -51,11 +51,13 @@ func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Origin") != ""
 }
 
+const allowedHeaders = "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, traceparent, tracestate, baggage"
+
 // answerPreflight permits a route's method and the API's headers, but no cookies.
 func (x *exchange) answerPreflight(method string) {
 	header := x.response.Header()
 	header.Set("Access-Control-Allow-Methods", method)
-	header.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, traceparent, tracestate")
+	header.Set("Access-Control-Allow-Headers", allowedHeaders)
 	header.Set("Access-Control-Max-Age", "600")
 	x.begin(http.StatusNoContent, typeJSON)
 }

@@ -33,7 +33,7 @@ func (x *exchange) sendEvents(events []byte) error {
 	if len(events) == 0 {
 		events = []byte(":\n\n")
 	}
-	if err := x.write(events); err != nil {
+	if err := x.writePart(events); err != nil {
 		return err
 	}
 	return x.session.interruption(x.request.Context())
@@ -44,19 +44,31 @@ func (x *exchange) keepalive() time.Duration {
 	return time.Duration(x.server.Limits.HTTPEventKeepaliveMs) * time.Millisecond
 }
 
-// poll calls an endpoint that can wait, with the query as its members. It decodes the reply and also returns it.
-func (x *exchange) poll(name string, wait time.Duration, into any) ([]byte, error) {
+// queryMembers returns those of the named query parameters that the request has, as members for poll.
+func (x *exchange) queryMembers(names ...string) map[string]any {
+	members := map[string]any{}
+	for _, name := range names {
+		if value, given := x.query[name]; given {
+			members[name] = value
+		}
+	}
+	return members
+}
+
+// poll calls an endpoint that can wait. It decodes the reply and also returns it.
+func (x *exchange) poll(name string, members map[string]any, wait time.Duration, into any) ([]byte, error) {
 	unary, unknown := endpoint.Find(name)
 	if unknown != nil {
 		return nil, unknown
 	}
 	limits := x.server.Limits
-	x.query["wait"] = fmt.Sprint(min(wait.Milliseconds(), limits.HTTPEventKeepaliveMs, limits.HTTPWaitMsMax), "ms")
-	body, err := json.Marshal(x.query)
+	members["wait"] = fmt.Sprint(min(wait.Milliseconds(), limits.HTTPEventKeepaliveMs, limits.HTTPWaitMsMax), "ms")
+	body, err := json.Marshal(members)
 	if err != nil {
 		return nil, err
 	}
-	result, err := unary.Call(x.request.Context(), x.session, endpoint.Request{Body: body, Limits: limits})
+	x.release() // the previous reply is written
+	result, err := unary.Call(x.request.Context(), x.session, endpoint.Request{Body: body, Limits: limits, Reserve: x.reserve})
 	if err != nil {
 		return nil, err
 	}

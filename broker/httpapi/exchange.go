@@ -23,10 +23,11 @@ type exchange struct {
 	query     map[string]string
 	session   *shortSession // nil until the request's head has passed its checks
 	bodyRead  bool
-	reserved  int64  // of Server.Bodies
+	reserved  int64  // see reserve
 	transfers bool   // it counts for Server.Transfers
 	begun     string // the response's content type, once its head is written
 
+	hasToken    bool // it has presented a JWT
 	eventSource bool // the client accepts only events, like a browser's EventSource
 }
 
@@ -67,6 +68,17 @@ func (x *exchange) write(part []byte) error {
 	return x.control.Flush()
 }
 
+// errHeadOnly ends the route of a HEAD request, whose response is complete.
+var errHeadOnly = errors.New("the response has no body")
+
+// writePart is write for a response that goes on. It returns errHeadOnly if nobody will read the rest.
+func (x *exchange) writePart(part []byte) error {
+	if err := x.write(part); err != nil || x.request.Method != http.MethodHead {
+		return err
+	}
+	return errHeadOnly
+}
+
 // answer writes a whole response.
 func (x *exchange) answer(status int, contentType string, body []byte) error {
 	x.response.Header().Set("Content-Length", strconv.Itoa(len(body)))
@@ -79,6 +91,8 @@ func (x *exchange) answer(status int, contentType string, body []byte) error {
 func (x *exchange) fail(err error) {
 	p := problemOf(err)
 	switch {
+	case errors.Is(err, errHeadOnly):
+		return
 	case errors.Is(err, context.Canceled): // the client is gone
 	case x.begun == typeEvents:
 		err = x.write(appendEvent(nil, "error", "", p.JSON()))
@@ -87,7 +101,7 @@ func (x *exchange) fail(err error) {
 	case x.begun == "":
 		switch p.Status {
 		case http.StatusUnauthorized:
-			x.response.Header().Set("WWW-Authenticate", "Bearer")
+			x.response.Header().Set("WWW-Authenticate", x.challenge())
 		case http.StatusServiceUnavailable, http.StatusTooManyRequests:
 			x.response.Header().Set("Retry-After", "1")
 		}
@@ -104,7 +118,7 @@ func (x *exchange) close() {
 		x.server.Transfers.Release(x.session.short.Family(), transferBytes)
 	}
 	if x.session != nil {
-		x.server.Bodies.Release(x.session.short.Family(), x.reserved)
+		x.release()
 		x.session.close()
 	}
 	if !x.bodyRead {

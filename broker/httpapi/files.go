@@ -102,7 +102,7 @@ func download(x *exchange) error {
 		if block == 0 {
 			x.beginStream(typeBytes)
 		}
-		if err := x.write(data); err != nil || len(data) < blockBytes {
+		if err := x.writePart(data); err != nil || len(data) < blockBytes {
 			return err
 		}
 	}

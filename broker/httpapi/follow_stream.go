@@ -32,17 +32,13 @@ func selectorMark(selector string) string {
 
 // followStream sends the records that match a selector. It reads a page only when the last one is written.
 func followStream(x *exchange) error {
-	if id := x.request.Header.Get("Last-Event-ID"); id != "" {
-		rest, marked := strings.CutPrefix(id, selectorMark(x.query["selector"]))
-		dataID, position, _ := strings.Cut(rest, "-")
-		if !marked || !isNumber(dataID) || !isNumber(position) {
-			return endpoint.Invalid("Last-Event-ID", "must be the id of an event of the same selector")
-		}
-		x.query["data_id"], x.query["from"] = dataID, position
+	members, err := firstRead(x)
+	if err != nil {
+		return err
 	}
 	for wait := time.Duration(0); ; wait = bounds.StreamFetchWaitMsMax * time.Millisecond {
 		var page streamPage
-		if _, err := x.poll("stream.read", wait, &page); err != nil {
+		if _, err := x.poll("stream.read", members, wait, &page); err != nil {
 			return err
 		}
 		events, err := page.events(x.query["selector"])
@@ -52,8 +48,33 @@ func followStream(x *exchange) error {
 		if err := x.sendEvents(events); err != nil {
 			return err
 		}
-		x.query["data_id"], x.query["from"] = page.DataID, strconv.FormatUint(page.Next, 10)
+		members["data_id"], members["from"] = page.DataID, strconv.FormatUint(page.Next, 10)
 	}
+}
+
+// firstRead returns the members of the stream.read with which a request begins or resumes.
+func firstRead(x *exchange) (map[string]any, error) {
+	members := x.queryMembers("selector", "from")
+	switch inline, given := x.query["inline"]; {
+	case inline == "true":
+		members["inline"], members["page_size"] = true, 1 // so that each record has the whole of http_body_bytes_max
+	case given && inline != "false":
+		return nil, endpoint.Invalid("inline", "must be true or false")
+	}
+	source, id := "Last-Event-ID", x.request.Header.Get("Last-Event-ID")
+	if id == "" {
+		source, id = "last_event_id", x.query["last_event_id"]
+	}
+	if id == "" {
+		return members, nil
+	}
+	rest, marked := strings.CutPrefix(id, selectorMark(x.query["selector"]))
+	dataID, position, _ := strings.Cut(rest, "-")
+	if !marked || !isNumber(dataID) || !isNumber(position) {
+		return nil, endpoint.Invalid(source, "must be the id of an event of the same selector")
+	}
+	members["data_id"], members["from"] = dataID, position
+	return members, nil
 }
 
 func isNumber(text string) bool {

@@ -79,7 +79,11 @@ func TestAuthenticationPrecedesTheBody(t *testing.T) {
 		"Cookie: " + valid, valid + "x", valid + "\r\n" + valid, "Authorization: Basic YTpi", "Authorization: Bearer fitz-ticket:a",
 	} {
 		response := r.dial().send("POST queue.send", "", header, "Content-Length: 100", "Expect: 100-continue").head(401)
-		if !response.Close || response.Header.Get("WWW-Authenticate") != "Bearer" {
+		challenge := "Bearer"
+		if strings.HasPrefix(header, "Authorization: Bearer") {
+			challenge += ` error="invalid_token"`
+		}
+		if !response.Close || response.Header.Get("WWW-Authenticate") != challenge {
 			t.Errorf("%s: %+v", header, response)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,6 +71,9 @@ func startWith(t *testing.T, options []broker.Option, args ...string) *rig {
 	environment := map[string]string{
 		"FITZ_HTTP_API": "true", "FITZ_JWT_HMAC_SECRET": secret, "FITZ_FAMILY_MAP": "dev=1,ops=2", "FITZ_FAMILIES": "2",
 		"FITZ_TCP": "127.0.0.1:0", "FITZ_HTTP": "127.0.0.1:0", "FITZ_ADMIN": "127.0.0.1:0", "FITZ_STORAGE": "memory",
+	}
+	if slices.Contains(args, "--hmac-secret-file") {
+		delete(environment, "FITZ_JWT_HMAC_SECRET")
 	}
 	c, _, err := config.Load(args, func(name string) string { return environment[name] }, io.Discard)
 	r.must(err)

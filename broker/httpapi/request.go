@@ -22,8 +22,12 @@ import (
 // send without a preflight.
 func (x *exchange) checkHead(to route) error {
 	r := x.request
-	if r.Method != to.method {
-		x.response.Header().Set("Allow", to.method)
+	allowed := []string{to.method}
+	if to.method == http.MethodGet {
+		allowed = append(allowed, http.MethodHead)
+	}
+	if !slices.Contains(allowed, r.Method) {
+		x.response.Header().Set("Allow", strings.Join(allowed, ", "))
 		return rejection(http.StatusMethodNotAllowed, "%s takes the method %s", r.URL.Path, to.method)
 	}
 	contentType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")
@@ -51,7 +55,7 @@ func (x *exchange) parseQuery(known []string) error {
 	for name, values := range query {
 		switch {
 		case !slices.Contains(known, name):
-			return endpoint.Invalid("", "unknown query parameter %.64q; this path takes %s", name, cmp.Or(strings.Join(known, " and "), "none"))
+			return endpoint.Invalid("", "unknown query parameter %.64q; this path takes %s", name, cmp.Or(strings.Join(known, ", "), "none"))
 		case len(values) > 1 || !utf8.ValidString(values[0]):
 			return endpoint.Invalid(name, "must be given once, as UTF-8")
 		}
@@ -67,22 +71,6 @@ func (x *exchange) routeParameter(name string) (string, error) {
 		return "", endpoint.Invalid(name, "this query parameter must have 1 to %d bytes", bounds.RouteBytesMax)
 	}
 	return value, nil
-}
-
-// bearerToken returns the request's JWT, or "". An anonymous listener ignores the header, which may be meant
-// for a proxy.
-func (x *exchange) bearerToken() (string, error) {
-	values := x.request.Header.Values("Authorization")
-	if x.server.Anonymous || len(values) == 0 {
-		return "", nil
-	}
-	scheme, token, _ := strings.Cut(values[0], " ")
-	// A ticket has a colon, and is no credential here (T-50).
-	foreign := strings.ContainsFunc(token, func(r rune) bool { return r == ':' || r >= utf8.RuneSelf })
-	if len(values) > 1 || !strings.EqualFold(scheme, "Bearer") || foreign || len(token) > bounds.RecordValueMax {
-		return "", denial(http.StatusUnauthorized, "the header Authorization must be Bearer and a JWT")
-	}
-	return strings.TrimSpace(token), nil
 }
 
 // firstBuffer is the memory that a body gets before any of it has arrived.
@@ -145,11 +133,23 @@ func (x *exchange) fill(p []byte) (filled int, _ error) {
 	return filled, nil
 }
 
-// reserve counts memory for the session's family until the request ends.
+// reserve counts memory for the session's family until release. The first http_small_body_bytes are free, so that
+// large bodies cannot keep a worker from extending or completing its job.
 func (x *exchange) reserve(size int64) error {
-	if !x.server.Bodies.Take(x.session.short.Family(), size) {
+	if more := pooled(x.reserved+size) - pooled(x.reserved); more > 0 && !x.server.Bodies.Take(x.session.short.Family(), more) {
 		return transient(http.StatusServiceUnavailable, sdk.CodeRequestOverload, "http_bodies_total_bytes_max is reached")
 	}
 	x.reserved += size
 	return nil
 }
+
+// release undoes every reserve.
+func (x *exchange) release() {
+	if size := pooled(x.reserved); size > 0 {
+		x.server.Bodies.Release(x.session.short.Family(), size)
+	}
+	x.reserved = 0
+}
+
+// pooled returns how much of a request's memory counts for http_bodies_total_bytes_max.
+func pooled(size int64) int64 { return max(size-bounds.HTTPSmallBodyBytes, 0) }

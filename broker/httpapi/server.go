@@ -4,7 +4,7 @@
 // and the audit are those of every client, and no domain knows about HTTP. Package endpoint maps JSON to wire
 // messages. This package has the guards, the session, and the routes that stream.
 //
-// A request runs in the goroutine of its connection. Requests share only the pool of body memory.
+// A request runs in the goroutine of its connection. Requests share only the pool of body memory and verified JWTs.
 package httpapi
 
 import (
@@ -74,7 +74,7 @@ type route struct {
 }
 
 var streamingRoutes = map[string]route{
-	"stream.follow":       eventRoute(followStream, "selector", "from"),
+	"stream.follow":       eventRoute(followStream, "selector", "from", "last_event_id", "inline"),
 	"notice.subscribe":    eventRoute(followNotices, "selector"),
 	"queue.follow":        eventRoute(followJob, "route", "id"),
 	"lease.list":          {method: http.MethodPost, contentType: typeJSON, serve: listLeases},
@@ -83,7 +83,7 @@ var streamingRoutes = map[string]route{
 }
 
 func eventRoute(serve func(*exchange) error, parameters ...string) route {
-	return route{method: http.MethodGet, parameters: parameters, events: true, serve: serve}
+	return route{method: http.MethodGet, parameters: append(parameters, tokenParameter), events: true, serve: serve}
 }
 
 func findRoute(name string) (route, error) {
@@ -125,11 +125,14 @@ func (x *exchange) serve() error {
 	if why := x.server.Unavailable(); why != "" {
 		return unavailable(why)
 	}
-	token, err := x.bearerToken()
+	token, inURL, err := x.bearerToken()
 	if err != nil {
 		return err
 	}
 	x.session = openSession(x.server, x.accepted, to.writes)
+	if inURL {
+		x.session.short.ExpectURLToken()
+	}
 	if err := x.session.connect(token); err != nil {
 		return err
 	}

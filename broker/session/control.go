@@ -46,6 +46,8 @@ type Door struct {
 	Admin AdminToken
 
 	short bool // see Short
+	// urlToken is set if the JWT of a short session was part of a URL.
+	urlToken *urlToken
 }
 
 // AdminToken is how the admin token of the live page limits its session.
@@ -159,7 +161,7 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	gate := s.door.gate()
 	version := s.hub.versionOf(gate) // before the check, so that a reload during it is not missed
-	admission, why := gate.Check(s.proved(), token)
+	admission, why := s.checkCredential(gate, token)
 	if s.unproved() != "" {
 		admission, why = auth.Admission{}, auth.ReasonNoIdentity
 	}
@@ -174,7 +176,9 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	s.hub.tokenIDs.count(admission)
 	s.grant(admission.Access)
 	s.keepCredential(admission, token, version)
-	s.auditSignIn("connect")
+	if s.signsInAnew(admission, token) {
+		s.auditSignIn("connect")
+	}
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
 	return s.join()
 }
@@ -213,7 +217,7 @@ func disclosed(why auth.Reason) (wire.Code, string) {
 		return wire.CodeTokenKeyUnknown, string(why)
 	case auth.ReasonFamily:
 		return wire.CodeTokenFamilyUnknown, string(why)
-	case auth.ReasonNoIdentity, auth.ReasonRevoked:
+	case auth.ReasonNoIdentity, auth.ReasonRevoked, auth.ReasonUnfitForURL:
 		return wire.CodeTokenNotAccepted, string(why)
 	default:
 		return wire.CodeTokenNotAccepted, wire.TextTokenNotAccepted

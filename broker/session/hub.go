@@ -88,7 +88,8 @@ type Hub struct {
 
 	revocations   Revocations // nil: there are none
 	tokenIDs      tokenIDs
-	audit         *audit.Log // nil: nothing is recorded
+	verified      *auth.Verified // the JWTs of short sessions
+	audit         *audit.Log     // nil: nothing is recorded
 	otherWire     otherWireLog
 	recheck       clock.Timer // nil unless something is rechecked
 	recheckAccess bool
@@ -150,6 +151,7 @@ func NewHub(o Options) *Hub {
 		h.auth = metrics.NewAuth(nil)
 	}
 	h.recheckAccess = o.RecheckAccess
+	h.verified = auth.NewVerified(h.limits.HTTPVerifiedTokensBytesMax)
 	if o.RecheckAccess || o.RecheckAdmins {
 		h.startRechecks()
 	}

@@ -47,6 +47,9 @@ var served = ending{name: "served", abrupt: true, known: true}
 
 // End drops what the domains keep for the session, and what is still queued.
 func (s Short) End() {
+	if t := s.door.urlToken; t != nil && t.expiry != nil {
+		t.expiry.Stop()
+	}
 	s.end(served)
 	s.conn.InterruptWrite() // also if it has ended for another reason, nobody reads any more
 	s.endRead()

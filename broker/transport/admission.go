@@ -241,6 +241,9 @@ type Entry struct {
 	slots   *Slots                 // of the connection
 	holders atomic.Int32           // who needs the slot: the connection, and what outlasts it
 	release atomic.Pointer[func()] // of OnRelease
+
+	// SignIns identifies the credentials whose sign-in on this HTTP connection is audited. It belongs to the current request.
+	SignIns map[[32]byte]struct{}
 }
 
 // Keep makes the slot of the connection outlast it, until Release. It is called before the connection is closed.

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/codegen/load"
+	"github.com/fitzwire/fitz/codegen/model"
 )
 
 func TestEndpointsKeepWhatHTTPClientsUse(t *testing.T) {
@@ -39,6 +42,39 @@ func TestEndpointsKeepWhatHTTPClientsUse(t *testing.T) {
 			if !slices.ContainsFunc(found, func(f Finding) bool { return f.Rule == HTTP && strings.Contains(f.Problem, want) }) {
 				t.Errorf("no finding says %q", want)
 			}
+		}
+	}
+}
+
+func TestOnlyAnOpenEnumerationOfAReplyGainsValues(t *testing.T) {
+	for _, closed := range []bool{true, false} {
+		var specs [2]*model.Spec
+		for i := range specs {
+			spec, _, err := load.Load("../../../spec/fitz.yaml")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !closed {
+				spec.Domain("queue").HTTP.ClosedEnums = nil
+			}
+			specs[i] = spec
+		}
+		gate := find(specs[1].Domain("queue").Enums, func(e *model.Enum) bool { return e.Name == "gate" })
+		added := *gate.Values[0]
+		added.Name, added.Value = "later", 99
+		gate.Values = append(gate.Values, &added)
+
+		found, err := Compare(specs[0], specs[1])
+		rejected := slices.ContainsFunc(found, func(f Finding) bool { return f.Rule == HTTP && strings.Contains(f.Problem, "gate.later") })
+		if err != nil || rejected != closed {
+			t.Errorf("closed %v: got %v, %v", closed, found, err)
+		}
+		api, err := resolveAPI(specs[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if document, err := api.OpenAPI(); err != nil || strings.Contains(string(document), `"later"`) != closed {
+			t.Errorf("closed %v: the document differs (%v)", closed, err)
 		}
 	}
 }
