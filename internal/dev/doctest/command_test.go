@@ -68,7 +68,7 @@ func (p *programs) check(t testing.TB, words []string) string {
 			}
 		}
 		return ""
-	case "age-keygen", "node", "npm", "npx": // their flags are not ours to check
+	case "age-keygen", "java", "javac", "mvn", "node", "npm", "npx": // their flags are not ours to check
 		return ""
 	case "tools/tasks/wine.sh":
 		if !strings.Contains(read(t, program), "\n"+args[0]+")") {
