@@ -82,7 +82,11 @@ func (n *Node) serveClient(listener config.Listener, nc net.Conn) {
 		n.metrics.RelayedConnections.Inc()
 		defer n.metrics.RelayedConnections.Dec()
 		defer context.AfterFunc(n.ctx, func() { reset(nc) })()
-		relay.Pump(n.draining, nc, time.Duration(n.options.Config.Limits.SessionWriteTimeoutMs)*time.Millisecond)
+		observer := n.front.FollowRelayed(listener)
+		if observer != nil {
+			defer observer.Close()
+		}
+		relay.Pump(n.draining, nc, time.Duration(n.options.Config.Limits.SessionWriteTimeoutMs)*time.Millisecond, observer)
 	}
 }
 

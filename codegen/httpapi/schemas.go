@@ -49,10 +49,32 @@ func (s schemas) object(name string, members []*Member) object {
 	if required != nil {
 		schema["required"] = required
 	}
-	if s.isRequest {
-		schema["additionalProperties"] = false
+	if !s.isRequest {
+		return opened(schema)
+	}
+	schema["additionalProperties"] = false
+	return schema
+}
+
+// opened lets an object have the members of a later release, in the one form that suits Java's libraries in
+// openapi-generator 7.14. The default one ignores additionalProperties: true, so that is a schema. The library native
+// then makes the class a HashMap, whose getters return null, unless the class has another parent.
+func opened(schema object) object {
+	schema["additionalProperties"] = object{"description": "A member that a later release has added."}
+	if len(schema["properties"].(object)) > 0 {
+		schema["allOf"] = []object{ref(parentName)}
 	}
 	return schema
+}
+
+const parentName = "OpenObject"
+
+// parentSchema is the parent of opened objects. It allows any object, but without allOf it would get no class.
+func parentSchema() object {
+	return object{
+		"type": "object", "allOf": []object{{"type": "object"}}, "x-parent": true,
+		"description": "An object to which a later release may add members.",
+	}
 }
 
 func (s schemas) property(owner string, m *Member, suffix string) object {
@@ -62,6 +84,8 @@ func (s schemas) property(owner string, m *Member, suffix string) object {
 		doc = "In place of " + m.Name + ", " + forms[suffix] + "."
 	case s.isRequest && m.Required && len(m.Suffixes()) > 1:
 		doc += " It is required in exactly one of its forms."
+	case !s.isRequest && m.Kind == httpshape.Enum && !m.Closed:
+		doc += " It is " + m.typeName() + ", or a value that a later release has added."
 	}
 	schema["description"] = doc
 	return schema
@@ -126,7 +150,9 @@ func (s schemas) text(m *Member) object {
 	case httpshape.UUID:
 		schema["pattern"] = uuidPattern
 	case httpshape.Enum:
-		schema["enum"] = m.childNames()
+		if s.isRequest || m.Closed {
+			schema["enum"] = m.childNames()
+		}
 	case httpshape.Route, httpshape.Selector:
 		if scheme := s.Scheme(m.Scheme); scheme != nil && s.isRequest {
 			segments := []string{"acme", "shop", "orders"}
@@ -136,7 +162,9 @@ func (s schemas) text(m *Member) object {
 			schema["examples"] = []string{m.Scheme + s.Routes.Separator + strings.Join(segments, s.Routes.SegmentSeparator)}
 		}
 	default:
-		return s.limited(schema, "maxLength", m)
+		if !m.Cut {
+			return s.limited(schema, "maxLength", m)
+		}
 	}
 	return schema
 }
@@ -150,7 +178,7 @@ func (s schemas) limited(schema object, keyword string, m *Member) object {
 }
 
 func problemSchema() object {
-	return object{
+	return opened(object{
 		"type": "object", "required": []string{"title", "status", "code", "detail", "retryable", "outcome"},
 		"properties": object{
 			"title":     object{"type": "string", "description": "The name of the status."},
@@ -164,16 +192,16 @@ func problemSchema() object {
 				"description": "With unknown, the request may have been applied.",
 			},
 		},
-	}
+	})
 }
 
 func fileSchema() object {
-	return object{
+	return opened(object{
 		"type": "object", "required": []string{"id", "size"}, "description": "A large body or an attachment.",
 		"properties": object{
 			"id":   object{"type": "string", "pattern": uuidPattern},
 			"size": object{"type": "string", "pattern": digitsPattern, "description": "In bytes."},
 			"url":  object{"type": "string", "description": "Where to download it. A request ignores it."},
 		},
-	}
+	})
 }
