@@ -80,6 +80,9 @@ func (k *Package) Name(p *descriptor.Protocol) string {
 // templateOnly matches the lines of a manifest that the package does not get.
 var templateOnly = regexp.MustCompile(`(?m)^.*# template only.*\n`)
 
+// brokerPin matches a dependency on the broker's package, which is released under the same version.
+var brokerPin = regexp.MustCompile(`(-broker==)[^"]*`)
+
 // identify puts the name and the version of the specification into the manifest, which is JSON or TOML.
 func (k *Package) identify(p *descriptor.Protocol, content []byte) ([]byte, error) {
 	content = templateOnly.ReplaceAll(content, nil)
@@ -90,5 +93,5 @@ func (k *Package) identify(p *descriptor.Protocol, content []byte) ([]byte, erro
 		}
 		content = line.ReplaceAll(content, []byte(`${1}"`+value+`"`))
 	}
-	return content, nil
+	return brokerPin.ReplaceAll(content, []byte("${1}"+p.Version)), nil
 }

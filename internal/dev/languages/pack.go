@@ -51,7 +51,7 @@ func (l *Language) Pack(ctx context.Context, root, version, out string, log io.W
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	if err := l.packIn(ctx, root, work, log); err != nil {
+	if err := l.packIn(ctx, root, version, work, log); err != nil {
 		return nil, err
 	}
 	made := filepath.Join(work, l.Packing.Output)
@@ -76,7 +76,7 @@ func (l *Language) Pack(ctx context.Context, root, version, out string, log io.W
 }
 
 // packIn copies the generated package into the folder work and runs the commands there.
-func (l *Language) packIn(ctx context.Context, root, work string, log io.Writer) error {
+func (l *Language) packIn(ctx context.Context, root, version, work string, log io.Writer) error {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return err
@@ -87,6 +87,9 @@ func (l *Language) packIn(ctx context.Context, root, work string, log io.Writer)
 	}
 	fmt.Fprintf(log, "%s: packing the SDK\n", l.Name)
 	if err := os.CopyFS(work, os.DirFS(filepath.Join(root, l.Generated()))); err != nil {
+		return err
+	}
+	if err := l.packageReadme(work, version); err != nil {
 		return err
 	}
 	if err := borrow(folder, work, l.Packing.Borrowed); err != nil {
