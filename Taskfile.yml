@@ -83,6 +83,7 @@ tasks:
     desc: Regenerate generated/ from spec/ and the example shop's code from its contract, and bundle the live page
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
+      - go run ./tools/cmd/fitz-release version --write
       - '{{.SHOP_CONTRACT}}'
       - task: page:npm
         vars: {SCRIPT: gen, WHAT: the script of the live page}
@@ -108,14 +109,26 @@ tasks:
       - go run ./tools/cmd/docsite {{.CLI_ARGS}}
 
   release:
-    desc: Build archives, Debian and SDK packages and checksums into dist/; arguments after -- go to fitz-release make (--no-sdks needs only Go)
+    desc: Build archives, Debian packages, the packages of the broker and the SDKs, and checksums into dist/; arguments after -- go to fitz-release make (--no-sdks needs only Go)
     cmds:
       - go run ./tools/cmd/fitz-release make {{.CLI_ARGS}}
+
+  publish:
+    desc: Publish dist/ to the destinations named after --; there is no default (-- --help lists them, and --dry-run)
+    cmds:
+      - go run ./tools/cmd/fitz-release publish {{.CLI_ARGS}}
 
   release:record:
     desc: Record the surface, spec and data fixtures of a release, which later changes are checked against (-- [--version V] [COMMIT])
     cmds:
       - go run ./tools/cmd/sdkparity release {{.CLI_ARGS}}
+
+  pack:broker:
+    desc: Package fitzd and fitz for this platform into bin/, as a wheel and as npm packages
+    env: {GOGC: 400}
+    cmds:
+      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz
+      - go run ./tools/cmd/fitz-release pack bin
 
   pack:*:
     desc: Package one SDK into bin/ (for example pack:typescript)

@@ -101,6 +101,7 @@ parts:
   - {task: "test:http:schemathesis", minutes: 2, ignores: *not-go, reads: [tools/internal/e2e/httpapitest/]}
   - {task: "test:simulation", minutes: 1, ignores: *not-go, reads: [broker/cluster/]}
   - {task: "test:kubernetes", minutes: 1.5, ignores: *not-go, reads: [tools/internal/e2e/kubetest/]}
+  - {task: "test:packages", minutes: 2, ignores: [docs, ci, go-tests, go, rust, dotnet], reads: [tools/cmd/fitz-release/]}
   - {task: "check:budget", minutes: 2, holds: [cores], ignores: [docs, sdks]}
   - {task: "check:platforms:short", minutes: 2, holds: [cores], ignores: [docs, ci, sdks], reads: ["*.go"]}
   - {task: "test:windows:short", minutes: 3, holds: [cores], ignores: [docs, ci, sdks]}

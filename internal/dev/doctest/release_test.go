@@ -109,7 +109,7 @@ func testReleaseWithoutSDKs(t *testing.T, dist string) {
 		}
 	}
 	taskRelease(t, []string{"PATH=" + tools + ":" + os.Getenv("PATH")}, "--no-sdks", "--skip-rebuild", "--out", out)
-	if got, want := shell(t, out, nil, "cat SHA256SUMS"), shell(t, dist, nil, "grep '  fitz_' SHA256SUMS"); got != want {
+	if got, want := shell(t, out, nil, "cat SHA256SUMS"), shell(t, dist, nil, "grep -E '  (fitz_|fitzwire.broker-)' SHA256SUMS"); got != want {
 		t.Errorf("got the files\n%swant\n%s", got, want)
 	}
 }

@@ -85,7 +85,10 @@ var Table = []Language{
 		},
 		API: []string{"node", "api/main.js"},
 
-		Lint: [][]string{{"npx", "biome", "check", "--config-path=biome.json", ".", "../../tools/peers/jobs/client.ts"}},
+		Lint: [][]string{
+			{"npx", "biome", "check", "--config-path=biome.json", ".", "../../tools/peers/jobs/client.ts"},
+			{"npx", "tsc", "-p", "broker"},
+		},
 		Imports: ImportRule{
 			Check: []string{"node_modules/.bin/biome", "lint", "--config-path=$sdk/biome.json", "--only=style/noRestrictedImports", "$sdk/src"},
 			Reads: []string{"src", "biome.json"},

@@ -34,15 +34,25 @@ func ordered(files []file) []file {
 	return files
 }
 
+// fileNamed returns the file with a name, or an empty one.
+func fileNamed(files []file, name string) file {
+	if at := slices.IndexFunc(files, func(f file) bool { return f.name == name }); at >= 0 {
+		return files[at]
+	}
+	return file{}
+}
+
 // packed is an archive of files in the format that its name asks for.
 func packed(name string, files []file, made time.Time) ([]byte, error) {
 	var b bytes.Buffer
 	var err error
 	switch {
-	case strings.HasSuffix(name, ".zip"):
+	case strings.HasSuffix(name, ".zip"), strings.HasSuffix(name, ".whl"):
 		err = writeZip(&b, files, made)
 	case strings.HasSuffix(name, ".tar.gz"):
-		err = writeTarGz(&b, files, made)
+		err = writeTarGz(&b, files, made, gzip.BestCompression)
+	case strings.HasSuffix(name, ".tgz"): // whoever installs from a clone waits for it
+		err = writeTarGz(&b, files, made, gzip.DefaultCompression)
 	default:
 		err = fmt.Errorf("%s: no format goes by this name", name)
 	}
@@ -50,8 +60,8 @@ func packed(name string, files []file, made time.Time) ([]byte, error) {
 }
 
 // writeTarGz writes files with one owner and one time. The header of gzip has neither name nor time.
-func writeTarGz(w io.Writer, files []file, made time.Time) error {
-	compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression)
+func writeTarGz(w io.Writer, files []file, made time.Time, level int) error {
+	compressed, err := gzip.NewWriterLevel(w, level)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,6 @@
-// Command fitz-release makes what is handed out of a release: programs for every platform in archives, Debian packages, the conformance suite, the
-// packages of the SDKs and checksums. But for the packages of the SDKs, the same commit and the same version of Go give
-// the same bytes, on every machine.
+// Command fitz-release makes what is handed out of a release: programs for every platform in archives, Debian packages,
+// wheels and npm packages, the conformance suite, the packages of the SDKs and checksums. But for the packages of the SDKs, the
+// same commit and the same version of Go give the same bytes, on every machine. It also publishes them.
 package main
 
 import (
@@ -23,6 +23,9 @@ type commandLine struct {
 	Build   buildCommand   `cmd:"" help:"Build the programs of one platform, as they are in its archive."`
 	Notices noticesCommand `cmd:"" help:"Compare THIRD_PARTY_NOTICES.md with the modules in use."`
 	Verify  verifyCommand  `cmd:"" help:"Look at archives that were made."`
+	Pack    packCommand    `cmd:"" help:"Pack fitzd and fitz of this platform as a wheel and as npm packages."`
+	Publish publishCommand `cmd:"" help:"Publish a release to the destinations that the flags name. Repeat it after a failure."`
+	Version versionCommand `cmd:"" help:"Compare the copies of the version in manifests and lock files with the spec's."`
 }
 
 // session is what commands work with.

@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // checksumsFile names every other file of a release, in the form of sha256sum.
@@ -75,6 +77,7 @@ func (c *makeCommand) steps(r *release, chosen []target) []step {
 		steps = append(steps, step{"pack " + t.String(), func() error { return r.addTarget(t) }})
 	}
 	steps = append(steps,
+		step{"pack the launchers", func() error { return r.addLaunchers(chosen) }},
 		step{"pack the conformance suite", r.addSuite},
 		step{"write " + c.Out, func() error { return r.write(c.Out) }},
 		step{"verify the packages", func() error { return verify(r.session, c.Out, chosen, r.source.commit, c.NoSDKs) }},
@@ -124,6 +127,15 @@ func (r *release) addTarget(t target) error {
 	return err
 }
 
+// addLaunchers adds the broker's packages that are for no platform.
+func (r *release) addLaunchers(chosen []target) error {
+	files, err := brokerPacker{r.root, r.source}.common(chosen)
+	if err == nil {
+		r.add(files...)
+	}
+	return err
+}
+
 func (r *release) addSuite() error {
 	suite, err := r.suite()
 	if err == nil {
@@ -153,7 +165,7 @@ func programFiles(t target, binaries string) ([]file, error) {
 	return files, nil
 }
 
-// pack makes the archive of a target, and its Debian package where there is one.
+// pack makes the archive of a target, its wheel and npm package, and its Debian package where there is one.
 func (r *release) pack(root string, t target, binaries string) ([]file, error) {
 	built, err := programFiles(t, binaries)
 	if err != nil {
@@ -163,12 +175,21 @@ func (r *release) pack(root string, t target, binaries string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i, f := range beside {
+		if f.name == "README.md" {
+			beside[i].content = languages.PackagedReadme(f.content, ".", version)
+		}
+	}
 	content := slices.Concat(built, beside, r.guides)
 	packedUp, err := packed(t.archive(), below(t.folder(), content), r.source.made)
 	if err != nil {
 		return nil, err
 	}
-	files := []file{{t.archive(), modeFile, packedUp}}
+	files, err := brokerPacker{root, r.source}.platform(t, built)
+	if err != nil {
+		return nil, err
+	}
+	files = append(files, file{t.archive(), modeFile, packedUp})
 	if t.os == "linux" {
 		deb, err := debian(r.ctx, root, t, content, r.source.made)
 		if err != nil {

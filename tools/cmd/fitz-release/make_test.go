@@ -11,7 +11,7 @@ import (
 )
 
 func TestFlagsSelectTheSteps(t *testing.T) {
-	const first, last = "check the licences; check compatibility; ", "pack the conformance suite; write dist; verify the packages"
+	const first, last = "check the licences; check compatibility; ", "pack the launchers; pack the conformance suite; write dist; verify the packages"
 	host, other := target{"linux", "amd64"}, target{"darwin", "arm64"}
 	for _, c := range []struct {
 		command makeCommand

@@ -41,6 +41,11 @@ func (r *release) packSDKs() error {
 	return nil
 }
 
+// sdkNames returns the names of a release's files without the broker's packages, which would match the SDKs' patterns.
+func sdkNames(contents map[string][]byte) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(contents)), isBrokerPackage)
+}
+
 // verifySDKs wants every package of every SDK, with the version, and with the licence and the notice of the tree.
 func verifySDKs(s *session, contents map[string][]byte) error {
 	legal, err := read(s.root, "LICENSE", "NOTICE")
@@ -49,7 +54,7 @@ func verifySDKs(s *session, contents map[string][]byte) error {
 	}
 	for _, l := range languages.Table {
 		for _, p := range l.Packing.Packages {
-			names, err := p.Find(slices.Sorted(maps.Keys(contents)), version)
+			names, err := p.Find(sdkNames(contents), version)
 			if err != nil {
 				return fmt.Errorf("%s: %w", l.Name, err)
 			}

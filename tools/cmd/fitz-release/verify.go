@@ -52,6 +52,11 @@ func verify(s *session, dir string, chosen []target, commit string, noSDKs bool)
 			return fmt.Errorf("%s: %w", t, err)
 		}
 	}
+	for _, name := range slices.Concat(brokerFiles(nil)) {
+		if contents[name] == nil {
+			return fmt.Errorf("%s is missing", name)
+		}
+	}
 	if noSDKs {
 		s.say("left out: the SDK packages (--no-sdks)")
 		return nil
@@ -98,6 +103,9 @@ func verifyTarget(s *session, contents map[string][]byte, t target, suite []file
 		return err
 	}
 	if err := verifyFiles(t, files); err != nil {
+		return err
+	}
+	if err := verifyBrokerPackages(contents, t, files); err != nil {
 		return err
 	}
 	ran := "not run on this platform"

@@ -1,0 +1,284 @@
+//go:build unix
+
+package main
+
+import (
+	"bufio"
+	"encoding/base64"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
+)
+
+var (
+	testPackages = flag.Bool("packages", false, "publish to registries on loopback, and install from them")
+	testRelease  = flag.Bool("release", false, "also run the dry runs of cargo and helm, and install from this clone")
+)
+
+// packSDKs returns the real packages of some SDKs.
+func packSDKs(t *testing.T, names ...string) map[string][]byte {
+	contents, out := map[string][]byte{}, t.TempDir()
+	for _, name := range names {
+		l, err := languages.Named(name)
+		must(t, err)
+		if err := l.Check(t.Context()); err != nil {
+			t.Skip(err)
+		}
+		paths, err := l.Pack(t.Context(), root, version, out, t.Output())
+		must(t, err)
+		for _, path := range paths {
+			contents[filepath.Base(path)] = readFile(t, out, filepath.Base(path)).content
+		}
+	}
+	return contents
+}
+
+// A release is published to registries on loopback. Users who have no Go install from them, outside the checkout. The
+// other platforms' packages carry stand-ins.
+func TestPackages(t *testing.T) {
+	if !*testPackages {
+		t.Skip("takes a minute: ./task test:packages")
+	}
+	var built []file
+	for _, program := range programs[:2] {
+		path, err := testtool.Build(program)
+		must(t, err)
+		built = append(built, readFile(t, filepath.Dir(path), filepath.Base(path)))
+	}
+	p := newPublishing(t, func(to target) []file {
+		if to == hostTarget {
+			return built
+		}
+		return standIns(to)
+	}, packSDKs(t, "typescript", "python"))
+	npm, token := startVerdaccio(t)
+	python := startPypiserver(t)
+	u := newUser(t, "npm_config_registry="+npm, "PIP_INDEX_URL="+python+"/simple/", "UV_DEFAULT_INDEX="+python+"/simple/")
+	if !t.Run("publish", func(t *testing.T) {
+		p.T = t
+		publishWithAFailure(p, u, npm, token, python)
+	}) {
+		return
+	}
+	ws, err := filepath.Abs(root + "/sdk-templates/typescript/node_modules/ws") // the SDK's dependency
+	must(t, err)
+	u.run(t, t.TempDir(), `npm publish --ignore-scripts --registry "$1" "--${1#http:}/:_authToken=$2" "$3"`, npm, token, ws)
+
+	t.Run("python", func(t *testing.T) { u.tryPython(t, `pip install "fitzwire[broker]"`) })
+	t.Run("node", func(t *testing.T) { u.tryNode(t, `npm install @fitzwire/client @fitzwire/broker`) })
+	for _, command := range []string{"uvx fitzwire-broker dev", "pipx run fitzwire-broker dev", "npx --yes @fitzwire/broker dev"} {
+		t.Run(strings.Fields(command)[0], func(t *testing.T) { u.tryDev(t, t.TempDir(), command) })
+	}
+	t.Run("other platforms", func(t *testing.T) {
+		for platform, to := range map[string]target{
+			"aarch64-unknown-linux-gnu": {"linux", "arm64"}, "aarch64-unknown-linux-musl": {"linux", "arm64"},
+			"x86_64-apple-darwin": {"darwin", "amd64"}, "aarch64-apple-darwin": {"darwin", "arm64"},
+			"x86_64-pc-windows-msvc": {"windows", "amd64"}, "aarch64-pc-windows-msvc": {"windows", "arm64"},
+		} {
+			if to == hostTarget {
+				continue
+			}
+			dir := t.TempDir()
+			u.run(t, dir, `uv pip install --target . --python-platform "$1" fitzwire-broker`, platform)
+			if got := readFile(t, dir, "bin/"+to.executable("fitzd")).content; string(got) != "fitzd for "+to.String() {
+				t.Errorf("%s got %.40q", platform, got)
+			}
+		}
+		dir := t.TempDir()
+		u.run(t, dir, `echo {} >package.json; npm install --os win32 --cpu arm64 @fitzwire/broker`)
+		if got := sh(t, dir, "cat node_modules/@fitzwire/*/bin/fitzd*"); got != "fitzd for windows/arm64" {
+			t.Errorf("npm installed %.80q", got)
+		}
+	})
+}
+
+// publishWithAFailure publishes while the user's configuration points elsewhere, and the third wheel's upload fails.
+func publishWithAFailure(p publishing, u user, npm, token, python string) {
+	behind, err := url.Parse(python)
+	must(p, err)
+	var uploads atomic.Int32
+	proxy := httputil.NewSingleHostReverseProxy(behind)
+	proxy.Transport = &http.Transport{DisableKeepAlives: true}
+	front := serve(p.T, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && uploads.Add(1) == 3 {
+			http.Error(w, "quota exceeded", http.StatusBadRequest)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	})
+	p.Setenv("PATH", filepath.Join(u.python, "bin")+":"+os.Getenv("PATH"))
+	p.Setenv("NPM_TOKEN", token)
+	p.Setenv("TWINE_USERNAME", "test")
+	p.Setenv("TWINE_PASSWORD", "test")
+	misconfigure(p.T)
+	flags := fmt.Sprintf("--git %s --npm %s --python %s --python-index %[3]s/simple/", p.remote, npm, front)
+
+	// The tags, eight npm packages and nine Python packages make 18 uploads. A dry run that sent any would lower that.
+	p.publish(1, flags, "[18/18] dry run", "[12/18] publish "+wheelModule, "400 Bad Request", "repeat the command")
+	p.publish(0, flags, "tag v"+version+": already published", npmLauncherFile+": already published", "[7/7] publish fitzwire-")
+	if out := p.publish(0, flags); strings.Count(out, "already published") != len(tagPrefixes)+8+9 || uploads.Load() != 9+1 {
+		p.Errorf("after %d uploads to Python's registry:\n%s", uploads.Load(), out)
+	}
+}
+
+// user is somebody with Python and Node, without Go, and without any setting of the person who runs the test.
+type user struct {
+	env    []string
+	python string // the folder of pythonTools
+}
+
+func newUser(t *testing.T, env ...string) user {
+	u, path := user{python: pythonTools(t)}, t.TempDir()
+	sh(t, path, `ln -s "$(python3 -c 'import sys; print(sys._base_executable)')" python3
+		ln -s "$(node -p process.execPath)" node
+		for name in npm npx sh uname dirname realpath; do ln -s "$(command -v $name)" .; done
+		ln -s "$1/bin/uv" "$1/bin/uvx" "$1/bin/pipx" .`, u.python)
+	u.env = append(env, "PATH="+path, "HOME="+t.TempDir(), "PIP_CONFIG_FILE="+os.DevNull, "PIP_DISABLE_PIP_VERSION_CHECK=1",
+		"UV_NO_CONFIG=1", "UV_PYTHON_DOWNLOADS=never", "npm_config_audit=false", "npm_config_update_notifier=false")
+	return u
+}
+
+func (u user) command(t *testing.T, dir, script string, args ...string) *exec.Cmd {
+	command := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", script, "sh"}, args...)...)
+	command.Dir, command.Env = dir, u.env
+	return command
+}
+
+func (u user) run(t *testing.T, dir, script string, args ...string) string {
+	t.Helper()
+	out, err := u.command(t, dir, script, args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
+}
+
+// tryPython installs into a new project, and tries the broker and a unit test.
+func (u user) tryPython(t *testing.T, install string) {
+	dir := t.TempDir()
+	must(t, unpackTo(dir, []file{readFile(t, "testdata", "test_job.py")}))
+	const activate = ". venv/bin/activate\n"
+	u.run(t, dir, "python3 -m venv venv\n"+activate+"pip install --no-compile pytest\n"+install)
+	u.tryDev(t, dir, activate+"fitz --version\nexec fitzd dev")
+	// As in an editor, the environment is not activated, so the test kit cannot find the broker on PATH.
+	if out := u.run(t, dir, "venv/bin/python -m pytest test_job.py"); !strings.Contains(out, "1 passed") {
+		t.Error(out)
+	}
+	checkLinks(t, sh(t, dir, "cat venv/lib/*/site-packages/fitzwire*.dist-info/METADATA"))
+}
+
+// tryNode does the same with npm.
+func (u user) tryNode(t *testing.T, install string) {
+	dir := t.TempDir()
+	must(t, unpackTo(dir, []file{readFile(t, "testdata", "job.test.mjs")}))
+	u.run(t, dir, "echo {} >package.json\n"+install)
+	u.tryDev(t, dir, "npx --no fitz version\nexec npx @fitzwire/broker dev")
+	if out := u.run(t, dir, "node --test --test-reporter tap job.test.mjs"); !strings.Contains(out, "# pass 1\n") {
+		t.Error(out)
+	}
+	checkLinks(t, sh(t, dir, "cat node_modules/@fitzwire/*/README.md"))
+}
+
+// checkLinks checks that installed READMEs link to the release's tag, and to no file that is not installed.
+func checkLinks(t *testing.T, readmes string) {
+	relative := regexp.MustCompile(`\]\((\.\./|docs/|examples/)[^)]*`).FindString(readmes)
+	if relative != "" || !strings.Contains(readmes, "/blob/v"+version+"/docs/guides/typed-payloads.md)") {
+		t.Errorf("the READMEs lack a link to the tag, or have the link %q", relative)
+	}
+}
+
+// tryDev runs a script that ends with fitzd dev, sends a job, reads its body without a token, and stops the broker.
+func (u user) tryDev(t *testing.T, dir, script string) {
+	command := u.command(t, dir, script+" --tcp 127.0.0.1:0 --http 127.0.0.1:0 --admin 127.0.0.1:0")
+	printed, out, err := os.Pipe()
+	must(t, err)
+	defer func() { _ = printed.Close() }()
+	command.Stdout, command.Stderr, command.SysProcAttr = out, out, &syscall.SysProcAttr{Setpgid: true}
+	must(t, command.Start())
+	defer func() {
+		_ = syscall.Kill(-command.Process.Pid, syscall.SIGKILL)
+		_ = command.Wait()
+	}()
+	must(t, out.Close())
+	must(t, printed.SetReadDeadline(time.Now().Add(2*time.Minute)))
+	var text string
+	var at []string
+	addresses, lines := regexp.MustCompile(`console +(\S+)/\n +HTTP API +(\S+)/v1/`), bufio.NewReader(printed)
+	for ; at == nil; at = addresses.FindStringSubmatch(text) {
+		line, err := lines.ReadString('\n')
+		if text += line; err != nil {
+			t.Fatalf("%s: %v\n%s", script, err, text)
+		}
+	}
+	const route, body = "queue://acme/jobs/mail", "for the console"
+	ask(t, http.MethodPost, at[2]+"/v1/queue.send", fmt.Sprintf(`{"route": %q, "body": %q}`, route, body))
+	page, jobs := ask(t, http.MethodGet, at[1]+"/", ""), ask(t, http.MethodGet, at[1]+"/v1/queues/peek?family=1&route="+route, "")
+	if !strings.Contains(page, "<html") || !strings.Contains(jobs, base64.StdEncoding.EncodeToString([]byte(body))) {
+		t.Errorf("the console is %.100q, and shows %s", page, jobs)
+	}
+	must(t, syscall.Kill(-command.Process.Pid, syscall.SIGINT)) // as Ctrl-C does
+	if rest, err := io.ReadAll(lines); err != nil {
+		t.Errorf("the broker did not stop: %v\n%s", err, rest)
+	}
+}
+
+// The README's commands for a clone give the same as the published packages.
+func TestPackagesOfAClone(t *testing.T) {
+	if !*testRelease {
+		t.Skip("takes a minute: ./task test:release, part of test:full")
+	}
+	readme := string(readFile(t, root, "README.md").content)
+	documented := func(start string) string {
+		found := regexp.MustCompile(`(?m)^(?:\$ )?(` + regexp.QuoteMeta(start) + `.*)`).FindStringSubmatch(readme)
+		if found == nil || !strings.Contains(string(readFile(t, root, "docs/operating/install.md").content), found[1]) {
+			t.Fatalf("README.md and install.md do not have the same command %s", start)
+		}
+		return found[1]
+	}
+	clone := sh(t, root, documented("./task pack:broker")+" >&2; pwd")
+	npm, _ := startVerdaccio(t)
+	u := newUser(t, "FITZ="+clone, "npm_config_registry="+npm, "PIP_INDEX_URL="+startPypiserver(t)+"/simple/")
+	u.tryPython(t, documented("pip install"))
+	u.tryNode(t, `npm install --install-links "$FITZ/sdk-templates/typescript/node_modules/ws"`+"\n"+documented("npm install"))
+}
+
+// The real cargo and helm run their dry runs against a registry on loopback that is empty and accepts nothing.
+func TestPackagesPassTheDryRunsOfCargoAndHelm(t *testing.T) {
+	if !*testRelease {
+		t.Skip("installs Helm: ./task test:release, part of test:full")
+	}
+	helm := testtool.Downloads(t, "helm", func(dir string) *exec.Cmd {
+		return exec.Command(testtool.Require(t, "micromamba"), "create", "-y", "-q", "-p", dir, "--override-channels",
+			"-c", "conda-forge", "kubernetes-helm=4.2")
+	})
+	t.Setenv("PATH", filepath.Join(helm, "bin")+":"+os.Getenv("PATH"))
+	t.Setenv("CARGO_REGISTRY_TOKEN", "test")
+	registry := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method != http.MethodGet && r.Method != http.MethodHead:
+			t.Errorf("a dry run sent %s %s", r.Method, r.URL)
+		case r.URL.Path == "/config.json":
+			fmt.Fprintf(w, `{"dl": "http://%s", "api": "http://%[1]s"}`, r.Host)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+	p := newPublishing(t, standIns, packSDKs(t, "rust"))
+	p.publish(0, "--dry-run --crates "+registry+" --chart oci"+strings.TrimPrefix(registry, "http")+"/charts",
+		"would publish the chart", "would publish fitzwire-"+version+".crate")
+}
