@@ -213,7 +213,7 @@ tasks:
     desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release
     cmds:
       - go test {{.LONG_FLAGS}} -count 1 -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
-      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPackages.' -v ./tools/cmd/fitz-release -release
+      - go test {{.LONG_FLAGS}} -count 1 -run '^TestPackages' -v ./tools/cmd/fitz-release -release
 
   test:packages:
     desc: Publish to npm and Python registries on loopback, install from them without Go, and run a broker and a unit test

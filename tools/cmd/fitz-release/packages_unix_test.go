@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -27,7 +28,7 @@ import (
 
 var (
 	testPackages = flag.Bool("packages", false, "publish to registries on loopback, and install from them")
-	testRelease  = flag.Bool("release", false, "also run the dry runs of cargo and helm, and install from this clone")
+	testRelease  = flag.Bool("release", false, "the same for all platforms, the dry runs of cargo and helm, and an install from this clone")
 )
 
 // packSDKs returns the real packages of some SDKs.
@@ -51,7 +52,7 @@ func packSDKs(t *testing.T, names ...string) map[string][]byte {
 // A release is published to registries on loopback. Users who have no Go install from them, outside the checkout. The
 // other platforms' packages carry stand-ins.
 func TestPackages(t *testing.T) {
-	if !*testPackages {
+	if !*testPackages && !*testRelease {
 		t.Skip("takes a minute: ./task test:packages")
 	}
 	var built []file
@@ -60,7 +61,11 @@ func TestPackages(t *testing.T) {
 		must(t, err)
 		built = append(built, readFile(t, filepath.Dir(path), filepath.Base(path)))
 	}
-	p := newPublishing(t, func(to target) []file {
+	chosen := []target{hostTarget, {"windows", "arm64"}}
+	if *testRelease {
+		chosen = targets
+	}
+	p := newPublishing(t, chosen, func(to target) []file {
 		if to == hostTarget {
 			return built
 		}
@@ -71,7 +76,7 @@ func TestPackages(t *testing.T) {
 	u := newUser(t, "npm_config_registry="+npm, "PIP_INDEX_URL="+python+"/simple/", "UV_DEFAULT_INDEX="+python+"/simple/")
 	if !t.Run("publish", func(t *testing.T) {
 		p.T = t
-		publishWithAFailure(p, u, npm, token, python)
+		publishWithAFailure(p, chosen, u, npm, token, python)
 	}) {
 		return
 	}
@@ -90,7 +95,7 @@ func TestPackages(t *testing.T) {
 			"x86_64-apple-darwin": {"darwin", "amd64"}, "aarch64-apple-darwin": {"darwin", "arm64"},
 			"x86_64-pc-windows-msvc": {"windows", "amd64"}, "aarch64-pc-windows-msvc": {"windows", "arm64"},
 		} {
-			if to == hostTarget {
+			if to == hostTarget || !slices.Contains(chosen, to) {
 				continue
 			}
 			dir := t.TempDir()
@@ -108,7 +113,7 @@ func TestPackages(t *testing.T) {
 }
 
 // publishWithAFailure publishes while the user's configuration points elsewhere, and the third wheel's upload fails.
-func publishWithAFailure(p publishing, u user, npm, token, python string) {
+func publishWithAFailure(p publishing, chosen []target, u user, npm, token, python string) {
 	behind, err := url.Parse(python)
 	must(p, err)
 	var uploads atomic.Int32
@@ -126,12 +131,15 @@ func publishWithAFailure(p publishing, u user, npm, token, python string) {
 	p.Setenv("TWINE_USERNAME", "test")
 	p.Setenv("TWINE_PASSWORD", "test")
 	misconfigure(p.T)
-	flags := fmt.Sprintf("--git %s --npm %s --python %s --python-index %[3]s/simple/", p.remote, npm, front)
+	flags := fmt.Sprintf("--git %s --npm %s --python %s --python-index %[3]s/simple/ --targets %[4]s", p.remote, npm, front,
+		strings.ReplaceAll(listed(chosen), " ", ""))
 
-	// The tags, eight npm packages and nine Python packages make 18 uploads. A dry run that sent any would lower that.
-	p.publish(1, flags, "[18/18] dry run", "[12/18] publish "+wheelModule, "400 Bad Request", "repeat the command")
-	p.publish(0, flags, "tag v"+version+": already published", npmLauncherFile+": already published", "[7/7] publish fitzwire-")
-	if out := p.publish(0, flags); strings.Count(out, "already published") != len(tagPrefixes)+8+9 || uploads.Load() != 9+1 {
+	// Besides those of the platforms, npm gets the launcher and the SDK, and Python also the SDK's source.
+	npmFiles, pythonFiles := len(chosen)+2, len(chosen)+3
+	p.publish(1, flags, "publish "+npmLauncherFile, "400 Bad Request", "repeat the command")
+	p.publish(0, flags, npmLauncherFile+": already published", fmt.Sprintf("[1/%d] publish %s", pythonFiles-2, wheelModule))
+	out := p.publish(0, flags)
+	if strings.Count(out, "already published") != len(tagPrefixes)+npmFiles+pythonFiles || int(uploads.Load()) != pythonFiles+1 {
 		p.Errorf("after %d uploads to Python's registry:\n%s", uploads.Load(), out)
 	}
 }
@@ -278,7 +286,7 @@ func TestPackagesPassTheDryRunsOfCargoAndHelm(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})
-	p := newPublishing(t, standIns, packSDKs(t, "rust"))
+	p := newPublishing(t, targets, standIns, packSDKs(t, "rust"))
 	p.publish(0, "--dry-run --crates "+registry+" --chart oci"+strings.TrimPrefix(registry, "http")+"/charts",
 		"would publish the chart", "would publish fitzwire-"+version+".crate")
 }

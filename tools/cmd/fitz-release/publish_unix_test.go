@@ -20,7 +20,7 @@ type publishing struct {
 	tree, dist, remote string
 }
 
-func newPublishing(t *testing.T, built func(target) []file, sdks map[string][]byte) publishing {
+func newPublishing(t *testing.T, chosen []target, built func(target) []file, sdks map[string][]byte) publishing {
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	p := publishing{T: t, tree: repository(t), remote: t.TempDir()}
 	must(t, os.CopyFS(filepath.Join(p.tree, "deploy/helm"), os.DirFS(root+"/deploy/helm")))
@@ -28,7 +28,7 @@ func newPublishing(t *testing.T, built func(target) []file, sdks map[string][]by
 	sh(t, p.remote, "git init --quiet --bare")
 	state, err := look(t.Context(), p.tree)
 	must(t, err)
-	contents := brokerPackages(t, state, targets, built)
+	contents := brokerPackages(t, state, chosen, built)
 	maps.Copy(contents, sdks)
 	p.dist = writeRelease(t, contents)
 	return p
@@ -94,7 +94,7 @@ func serve(t *testing.T, handler http.HandlerFunc) string {
 }
 
 func TestTagsArePushedOnceAndNeverMoved(t *testing.T) {
-	p := newPublishing(t, standIns, nil)
+	p := newPublishing(t, targets, standIns, nil)
 	flags := "--git " + p.remote
 	p.publish(0, flags+" --dry-run", "would publish the tags v"+version, "left out: --image, --chart, --npm, --python, --nuget, --crates")
 	if p.tags() != "" {
@@ -106,7 +106,7 @@ func TestTagsArePushedOnceAndNeverMoved(t *testing.T) {
 	if out := p.publish(0, flags); p.tags() != want || strings.Contains(out, "publish the") {
 		t.Errorf("the remote has\n%s\nand a repeat printed\n%s", p.tags(), out)
 	}
-	next := newPublishing(t, standIns, nil)
+	next := newPublishing(t, targets, standIns, nil)
 	sh(t, next.tree, `git push --quiet "$1" "HEAD~:refs/tags/tools/zmq/v$2"`, next.remote, version)
 	next.publish(1, "--git "+next.remote, "tag tools/zmq/v"+version+" is published with other content")
 	if next.tags() != "tools/zmq/v"+version {
@@ -115,7 +115,7 @@ func TestTagsArePushedOnceAndNeverMoved(t *testing.T) {
 }
 
 func TestEveryDestinationIsRehearsedBeforeTheFirstUpload(t *testing.T) {
-	p, calls, empty := newPublishing(t, standIns, sdkStandIns(t)), fakeTools(t), serve(t, http.NotFound)
+	p, calls, empty := newPublishing(t, targets, standIns, sdkStandIns(t)), fakeTools(t), serve(t, http.NotFound)
 	host := strings.TrimPrefix(empty, "http://")
 	flags := strings.NewReplacer("URL", empty, "HOST", host).Replace(
 		"--image HOST/fitz --chart oci://HOST/charts --npm URL --python URL --python-index URL --nuget URL --crates URL")
@@ -156,7 +156,7 @@ func TestEveryDestinationIsRehearsedBeforeTheFirstUpload(t *testing.T) {
 }
 
 func TestPublishRejectsBadInputBeforeAnyUpload(t *testing.T) {
-	p, calls, empty := newPublishing(t, standIns, sdkStandIns(t)), fakeTools(t), serve(t, http.NotFound)
+	p, calls, empty := newPublishing(t, targets, standIns, sdkStandIns(t)), fakeTools(t), serve(t, http.NotFound)
 	answer := func(page string) string {
 		return serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, page) })
 	}
