@@ -79,6 +79,23 @@ func TestBrokerPackagesCarryTheProgramsOfTheirPlatform(t *testing.T) {
 	}
 }
 
+func TestPlatformOfAReleaseHasItsArchiveWheelAndNpmPackage(t *testing.T) {
+	windows, binaries := target{"windows", "amd64"}, t.TempDir()
+	must(t, unpackTo(binaries, archiveFiles(windows)))
+	files, err := (&release{source: source{made: someDay}}).pack(root, windows, binaries)
+	must(t, err)
+	contents := map[string][]byte{}
+	for _, f := range files {
+		contents[f.name] = f.content
+	}
+	archive, err := unpacked(windows.archive(), contents[windows.archive()])
+	must(t, err)
+	must(t, verifyBrokerPackages(contents, windows, archive))
+	if readme := fileNamed(archive, windows.folder()+"/README.md").content; len(readme) == 0 || bytes.Contains(readme, []byte("](docs/")) {
+		t.Error("the archive has no README, or one that links to files that it lacks")
+	}
+}
+
 // checkRecord checks that a wheel's record lists each file with its digest, which PyPI requires and pip does not check.
 func checkRecord(t *testing.T, files []file) {
 	t.Helper()

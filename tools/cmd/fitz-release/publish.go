@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
-// publishCommand publishes a release. No destination has a default, and none is read from a tool's configuration.
+// publishCommand publishes a release. No destination has a default: each comes from its flag.
 type publishCommand struct {
 	Dist    string   `default:"dist" placeholder:"DIR" help:"Folder of the release (default dist)."`
 	Targets []string `default:"*" placeholder:"OS/ARCH" help:"Platforms of the release (default all)."`
