@@ -235,7 +235,7 @@ func (u user) tryDev(t *testing.T, dir, script string) {
 	}
 	const route, body = "queue://acme/jobs/mail", "for the console"
 	ask(t, http.MethodPost, at[2]+"/v1/queue.send", fmt.Sprintf(`{"route": %q, "body": %q}`, route, body))
-	page, jobs := ask(t, http.MethodGet, at[1]+"/", ""), ask(t, http.MethodGet, at[1]+"/v1/queues/peek?family=1&route="+route, "")
+	page, jobs := ask(t, http.MethodGet, at[1]+"/", ""), ask(t, http.MethodGet, at[1]+"/v1/queues/messages?family=1&route="+route, "")
 	if !strings.Contains(page, "<html") || !strings.Contains(jobs, base64.StdEncoding.EncodeToString([]byte(body))) {
 		t.Errorf("the console is %.100q, and shows %s", page, jobs)
 	}
