@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 )
 
 // BenchmarkGetWithJWT alternates between an anonymous kv.get and one with an RS256 JWT and the audit, each on a
-// kept-alive connection. jwt/anonymous is the ratio of their times, which should stay below 1.3.
+// kept-alive connection. jwt/anonymous is the ratio of their median times, which should stay below 1.3.
 func BenchmarkGetWithJWT(b *testing.B) {
 	must := func(err error) {
 		if err != nil {
@@ -63,11 +64,16 @@ func BenchmarkGetWithJWT(b *testing.B) {
 		}
 	}
 	anonymous := connect("")
-	signed := connect("Authorization: Bearer "+token+"\r\n", "--auth=token", "--jwks=issuer="+keys, "--family-map=dev=1", "--audit")
-	var anonymousTime, signedTime time.Duration
+	signed := connect("Authorization: Bearer "+token+"\r\n", "--auth=token", "--jwks=issuer="+keys, "--family=dev=1", "--audit")
+	var anonymousTimes, signedTimes []time.Duration
 	for b.Loop() {
-		anonymousTime += anonymous()
-		signedTime += signed()
+		anonymousTimes = append(anonymousTimes, anonymous())
+		signedTimes = append(signedTimes, signed())
 	}
-	b.ReportMetric(float64(signedTime)/float64(anonymousTime), "jwt/anonymous")
+	median := func(times []time.Duration) float64 {
+		slices.Sort(times)
+		return float64(times[len(times)/2])
+	}
+	b.ReportMetric(median(anonymousTimes), "ns/anonymous")
+	b.ReportMetric(median(signedTimes)/median(anonymousTimes), "jwt/anonymous")
 }

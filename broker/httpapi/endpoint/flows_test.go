@@ -184,6 +184,7 @@ func TestCallReachesAWorkerOfAnSDK(t *testing.T) {
 	block := strings.Repeat("x", bounds.AttachmentBlockBytes)
 	file := c.upload("rpc://a/b/c", block)
 	c.ok("rpc.call", route+`,"body_file":`+file, `"`+block+block+`"`)
+	c.ok("rpc.call", route+`,"body":"`+block+block[:20_000]+`"`, `"`+block+block+block[:40_000]+`"`)
 	c.expect(502, "rpc.call", route+`,"body_file":`+c.upload("rpc://a/b/c", block+block), "http_body_bytes_max")
 	c.expect(400, "rpc.call", route+`,"body_file":{"size":5`+pick(file, "id")+"}", "body_file.size")
 	c.expect(404, "rpc.call", route+fmt.Sprintf(`,"attachment":{"size":5,"id":"%032d"}`, 1))

@@ -106,6 +106,18 @@ func TestAdminShowsHeldGroupsAndRecords(t *testing.T) {
 	}
 }
 
+func TestAdminShowsTheOptionsOfAJob(t *testing.T) {
+	b, _ := startMarked(t)
+	options := &fitz.SendOptions{Priority: -3, MaxAttempts: 4, Delay: time.Hour, ExpiresAfter: 2 * time.Hour}
+	if _, err := connectSDK(t, b).Queue().Send(t.Context(), jobQueue, nil, options); err != nil {
+		t.Fatal(err)
+	}
+	job := adminGet[adminapi.QueueJob](t, b, settings.AdminPathQueueJob+ofJobQueue+"&id=1")
+	if job.Priority != "-3" || job.MaxAttempts != 4 || job.ReadyAt <= job.SentAt || job.ExpiresAt <= job.ReadyAt {
+		t.Errorf("%+v", job)
+	}
+}
+
 // storeRecordAndGroup stores what the examples of the paths for jobs ask for: a finished job with
 // the next ID, and a group with a blocked job.
 func storeRecordAndGroup(t *testing.T, b *broker.Broker) {

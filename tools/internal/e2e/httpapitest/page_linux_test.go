@@ -35,7 +35,7 @@ follow(api, route, fetchToken, (record) => {
 func TestGuidesPageRenewsItsTokenAndResumes(t *testing.T) {
 	const secret = "a secret of more than thirty-two bytes"
 	file := filepath.Join(t.TempDir(), "secret")
-	r := newRig(t, 1, "--auth", "token", "--hmac-secret-file", file, "--family-map", "dev=1")
+	r := newRig(t, 1, "--auth", "token", "--hmac-secret-file", file, "--family", "dev=1")
 	r.must(os.WriteFile(file, []byte(secret), 0o600))
 	text, err := os.ReadFile(root + guide)
 	r.must(err)
