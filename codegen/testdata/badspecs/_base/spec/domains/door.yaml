@@ -155,6 +155,8 @@ reasons:
 handler: broker/door
 http:
   rename: {route: door}
+  cut: [name_max]
+  closed_enums: [state]
   endpoints:
     turn:
       operation: unlock
