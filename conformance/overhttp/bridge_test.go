@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/httpapi"
 	"github.com/fitzwire/fitz/conformance/engine"
 	"github.com/fitzwire/fitz/conformance/oracle"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // bridge sends a peer's requests over HTTP. It shares the description of the API with the broker, but no code.
@@ -43,13 +44,20 @@ func (b *bridge) execute(ctx context.Context, r engine.PeerRequest) (oracle.Reco
 	}
 	request, _ := b.spec.Decode(oracle.Up, encoded) // a value out of range is complete, and a malformed one has no form
 	for _, e := range b.endpointsOf(r.Message) {
-		if body, ok := toJSON(e.Request, request.Value); ok && request.Value != nil && !staysInSession(r) {
+		if body, ok := toJSON(e.Request, request.Value); ok && request.Value != nil && !staysInSession(r) && !needsFile(r.Message, request.Value) {
 			r.Value = request.Value
 			return b.exchange(ctx, r, e, body)
 		}
 	}
 	b.kept.Add(1)
 	return r.Peer.Do(ctx, r.Message, r.Value)
+}
+
+// needsFile reports whether a job's body is too large for the wire, which rejects it. HTTP would store it as a file.
+func needsFile(message string, request oracle.Value) bool {
+	body, _ := request["body"].([]byte)
+	route, _ := request["route"].(string)
+	return message == "queue.enqueue" && len(body) > bounds.QueueBodyMax-len(route)
 }
 
 func (b *bridge) exchange(ctx context.Context, r engine.PeerRequest, e *httpapi.Endpoint, body object) (oracle.Record, error) {
@@ -115,6 +123,8 @@ func success(r engine.PeerRequest, e *httpapi.Endpoint, reply object) oracle.Val
 	switch {
 	case e.Name == "kv.delete":
 		value["version"] = 0
+	case e.Name == "kv.get" && reply["found"] == false && reply["version"] == "0":
+		delete(value, "row")
 	case e.Name == "kv.get" && files != nil && value["expires_at"] == nil:
 		value["expires_at"] = 0
 	case r.Message == "queue.settle":
