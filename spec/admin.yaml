@@ -338,7 +338,7 @@ paths:
       - status: 200
         type: queue_job
         doc: "The job. Its state is unknown if it never existed, or has finished without a record."
-        example: {id: "2", state: completed, attempts: 1, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}
+        example: {id: "2", state: completed, attempts: 1, max_attempts: 25, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_finished:
@@ -357,7 +357,7 @@ paths:
       - status: 200
         type: queue_jobs
         doc: "One page, highest ID first. Truncated JSON means that the page is incomplete."
-        example: {jobs: [{id: "2", state: completed, attempts: 1, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}], truncated: false}
+        example: {jobs: [{id: "2", state: completed, attempts: 1, max_attempts: 25, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_configure:

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x25d641b9a592f3d8
+	SpecFingerprint uint64 = 0x87d9aba238113063
 	HelloVersion           = 1
 )
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.5.0';
-export const specFingerprint = 0x25d641b9a592f3d8n;
+export const specFingerprint = 0x87d9aba238113063n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x25d641b9a592f3d8;
+    public const ulong SpecFingerprint = 0x87d9aba238113063;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
