@@ -1543,7 +1543,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x2b19166e8447e4e4n;
+var specFingerprint = 0x66ecfb3aae38b681n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1769,6 +1769,45 @@ function failureOf(started) {
   );
   return errors.find((error) => codeOf(error) === "conn.unsupported") ?? new AggregateError(errors, texts.join("; "));
 }
+
+// ../../generated/typescript/src/core/first_use.ts
+var FirstUse = class {
+  /** The attempt in flight. It never rejects. */
+  attempt;
+  #clock;
+  #open;
+  #delayMs;
+  #waiters = /* @__PURE__ */ new Set();
+  #failures = 0;
+  #stopTimer;
+  constructor(clock, open2, delayMs) {
+    this.#clock = clock;
+    this.#open = open2;
+    this.#delayMs = delayMs;
+  }
+  /** Adds a waiter, and returns what removes it. */
+  join(failed) {
+    const waiter = { failed };
+    this.#waiters.add(waiter);
+    this.#start();
+    return () => {
+      this.#waiters.delete(waiter);
+      if (this.#waiters.size === 0) this.#stopTimer?.();
+    };
+  }
+  #start() {
+    if (this.attempt !== void 0) return;
+    this.#stopTimer?.();
+    this.attempt = Promise.resolve(this.#failures).then(this.#open).catch((error) => this.#failed(error));
+  }
+  #failed(error) {
+    this.attempt = void 0;
+    const delayMs = this.#delayMs(this.#failures);
+    this.#failures++;
+    if (this.#waiters.size > 0) this.#stopTimer = this.#clock.setTimer(delayMs, () => this.#start());
+    for (const { failed } of [...this.#waiters]) failed?.(error);
+  }
+};
 
 // ../../generated/typescript/src/core/options.ts
 var limits = {
@@ -2247,14 +2286,17 @@ var Window = class {
     };
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
-      const why = engine.usable === void 0 ? "no session" : "earlier messages are not confirmed";
-      giveUp(excess ? overloaded() : failure("request.timeout", why, void 0, "rejected"));
+      if (excess) giveUp(overloaded());
+      else if (engine.usable === void 0) giveUp(engine.noSession());
+      else giveUp(failure("request.timeout", "earlier messages are not confirmed", void 0, "rejected"));
     });
+    const stopDemand = engine.demand(giveUp);
     try {
       await sent.promise;
     } finally {
       stopTimer();
       stopSignal();
+      stopDemand?.();
       leave2();
     }
   }
@@ -2948,6 +2990,8 @@ var Engine = class {
   #closed;
   // why no new call begins any more
   #running;
+  #firstUse;
+  // until a lazy client has its first session
   #queued = 0;
   // requests that wait to be sent
   #queuedBytes = 0;
@@ -3011,6 +3055,39 @@ var Engine = class {
       stop();
     }
   }
+  /** Is `start` that leaves the first session to the first call that needs it. */
+  startLazily() {
+    if (this.options.signal !== void 0) throw invalid("a lazy client takes no signal: pass it to each call");
+    const open2 = this.#openFirst.bind(this);
+    this.#firstUse = new FirstUse(this.clock, open2, (failures) => this.#redialDelay(this.#status.reason, failures));
+  }
+  /** Makes one attempt at the first session of a lazy client. */
+  async #openFirst(failures) {
+    let session;
+    try {
+      if (this.life.aborted) return;
+      session = await this.#dial();
+    } catch (error) {
+      if (this.life.aborted) return;
+      this.#dialFailed(error, failures);
+      throw error;
+    }
+    if (this.closing !== void 0) return session.leave(this.#closed);
+    this.#firstUse = void 0;
+    this.#open(session);
+    this.#running = this.#run(session);
+  }
+  /**
+   * Has a lazy client connect, until the returned function is called. `failed` gets the error of each attempt, unless
+   * the client waits for its broker.
+   */
+  demand(failed) {
+    return this.#firstUse?.join(this.options.waitForBroker ? void 0 : failed);
+  }
+  /** A lazy client's attempt at its first session, while it is in flight. It never rejects. */
+  get opening() {
+    return this.#firstUse?.attempt;
+  }
   /** Keeps a session until the client is closed. */
   async #run(session) {
     let previous = session.lifetime;
@@ -3062,8 +3139,7 @@ var Engine = class {
   /** Opens a session after a failure, however many attempts it takes. */
   async #redial(reason, failures) {
     for (; ; failures++) {
-      const refused2 = codeOf(reason) === "auth.rejected";
-      const delay = refused2 ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
+      const delay = this.#redialDelay(reason, failures);
       const leftMs = Math.min(...Array.from(this.services.values(), (service) => service.timeLeftMs?.() ?? Infinity));
       await sleep(this.clock, Math.min(delay, Math.max(leftMs / redialFraction, redialMinMs)), this.life);
       try {
@@ -3071,10 +3147,17 @@ var Engine = class {
       } catch (error) {
         if (this.life.aborted) throw error;
         reason = error;
-        this.event({ name: "fitz.connect_failed", error, count: failures + 1 });
-        this.setStatus({ state: this.#status.state, reason });
+        this.#dialFailed(error, failures);
       }
     }
+  }
+  #redialDelay(reason, failures) {
+    const refused2 = codeOf(reason) === "auth.rejected";
+    return refused2 ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
+  }
+  #dialFailed(error, failures) {
+    this.event({ name: "fitz.connect_failed", error, count: failures + 1 });
+    this.setStatus({ state: this.#status.state, reason: error });
   }
   /** Returns the delay before an attempt, counted from 0. Half of it is random. */
   delay({ firstMs, capMs, factor }, attempt) {
@@ -3087,7 +3170,7 @@ var Engine = class {
   }
   /** Opens the session that carries transfers. Without a ticket it asks the token source. */
   dialSecond(tickets) {
-    return this.#dial(tickets);
+    return this.#firstUse === void 0 ? this.#dial(tickets) : this.ready().then(() => this.#dial(tickets));
   }
   /** Opens a session, within the connect timeout. */
   async #dial(tickets) {
@@ -3189,9 +3272,12 @@ var Engine = class {
     }
   }
   // Calls.
-  /** Reports whether the broker of the latest session has a capability. */
+  /**
+   * Reports whether the broker of the latest session has a capability. A lazy client expects every capability of its
+   * first broker. If one is missing, the session rejects the request, as it does after a reconnect to an older broker.
+   */
   offers(capability) {
-    return this.#latest?.offers(capability) ?? false;
+    return this.#latest?.offers(capability) ?? this.#firstUse !== void 0;
   }
   /** Throws unless the broker of the latest session has a capability. */
   require(capability) {
@@ -3233,27 +3319,41 @@ var Engine = class {
     const late = new AbortController();
     const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
     const stopSignal = onAbort(signal, () => late.abort());
+    let refusal;
+    const stopDemand = this.demand((error) => {
+      refusal = error;
+      late.abort();
+    });
     try {
       for (; ; ) {
         if (this.#closed !== void 0) throw this.#closed;
         if (this.usable !== void 0) return this.usable;
         if (signal?.aborted) throw signal.reason;
-        if (late.signal.aborted) throw failure("request.timeout", "no session", void 0, "rejected");
+        if (late.signal.aborted) throw refusal ?? this.noSession();
         await this.changed(late.signal);
       }
     } finally {
       stopTimer();
       stopSignal();
+      stopDemand?.();
       leave2();
     }
+  }
+  /** Returns the error of a call that has waited in vain. It says why a lazy client has not connected yet. */
+  noSession() {
+    const cause = this.#firstUse && this.#status.reason;
+    const why = cause instanceof FitzError ? `: ${cause.message}` : "";
+    return failure("request.timeout", `no session${why}`, cause, "rejected");
   }
   /** Waits until there may be another session, or until the signal aborts. */
   async changed(signal) {
     const turn = new Deferred();
     this.#waiting.add(turn);
     const stop = onAbort(signal, () => turn.resolve());
+    const stopDemand = this.demand();
     await turn.promise;
     this.#waiting.delete(turn);
+    stopDemand?.();
     stop();
   }
   /** Reports whether one more request that waits to be sent exceeds the limits. */
@@ -3372,7 +3472,7 @@ var Engine = class {
   /** Aborts `life`. Fulfilled when the engine has stopped connecting, which needs the end of its session. */
   stop(reason) {
     this.#life.abort(reason);
-    return this.#running;
+    return this.#running ?? this.opening;
   }
 };
 
@@ -5688,6 +5788,11 @@ async function leave(engine, session, graceMs, reason) {
 }
 async function drain(engine, signal) {
   engine.service(Holders).excuseCaller();
+  if (engine.opening !== void 0) {
+    await orAbort(engine.opening, signal).catch(() => {
+    });
+    await new Promise(nextTurn);
+  }
   if (engine.latest !== void 0) engine.latest.taking = false;
   const drained = workersOf(engine).map((worker) => worker.drain());
   if (drained.length > 0) {
@@ -6638,7 +6743,7 @@ var Client = class {
   #engine;
   // private, because JSON.stringify and console.log would show its token
   #runUntilSignal;
-  /** Clients are made by `connect`. @internal */
+  /** Clients are made by `connect` and `lazyClient`. @internal */
   constructor(platform2, url, options, runUntilSignal) {
     const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
     this.#engine = new Engine(platform2, url, options, { leave, barrier });

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xa059da36b2eb19c1
+	SpecFingerprint uint64 = 0x66ecfb3aae38b681
 	HelloVersion           = 1
 )
 

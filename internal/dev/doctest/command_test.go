@@ -128,7 +128,7 @@ func (p *programs) task(args []string) string {
 		return "it takes no arguments, or they stand behind --"
 	}
 	if args[0] == "up" {
-		return broken(rest[1:])
+		return broken(slices.DeleteFunc(rest[1:], func(arg string) bool { return arg == "--verbose" })) // the task takes that itself
 	}
 	return ""
 }

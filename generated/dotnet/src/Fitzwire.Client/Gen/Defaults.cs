@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xa059da36b2eb19c1;
+    public const ulong SpecFingerprint = 0x66ecfb3aae38b681;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
