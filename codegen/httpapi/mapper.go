@@ -136,7 +136,7 @@ func (m *Member) hasLargeBody() bool {
 // inlineOption is the member of every request whose reply may have large bodies.
 func inlineOption() *Member {
 	const doc = "Returns large bodies and values as bytes in place of files, while the reply stays within " +
-		"http_body_bytes_max. The first one needs only to be within that limit itself."
+		"http_body_bytes_max. The rest remain files."
 	return &Member{Member: httpshape.Member{Name: "inline", Kind: httpshape.Bool, Inlines: true}, Doc: doc}
 }
 

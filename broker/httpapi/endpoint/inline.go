@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -26,18 +27,20 @@ func contentOf(data []byte) content {
 	if !utf8.Valid(data) {
 		return content{httpshape.Base64Suffix, append(base64.StdEncoding.AppendEncode([]byte{'"'}, data), '"')}
 	}
-	quoted, _ := json.Marshal(string(data)) // a string cannot fail
-	return content{"", quoted}
+	var quoted bytes.Buffer
+	encoder := json.NewEncoder(&quoted)
+	encoder.SetEscapeHTML(false)     // otherwise each <, > and & takes six bytes of the reply's room
+	_ = encoder.Encode(string(data)) // a string cannot fail
+	return content{"", bytes.TrimSuffix(quoted.Bytes(), []byte("\n"))}
 }
 
 // readBodies returns, by item, the large bodies for which a reply of replyBytes has room within http_body_bytes_max.
-// The first needs only to be within that limit itself, so that whatever a request can send inline can also be read.
 func (x *exchange) readBodies(ctx context.Context, reply any, replyBytes int) (map[int]content, error) {
-	limit, contents := x.Limits.HTTPBodyBytesMax, map[int]content{}
-	room := limit - int64(replyBytes)
+	contents := map[int]content{}
+	room := x.Limits.HTTPBodyBytesMax - int64(replyBytes)
 	for _, f := range filesOf(reflect.ValueOf(reply).Elem()) {
-		size, isFirst := int64(f.Size), len(contents) == 0
-		if !f.IsBody || size > limit || size > room && !isFirst {
+		size := int64(f.Size)
+		if !f.IsBody || size > room {
 			continue
 		}
 		if err := x.Reserve(size); err != nil {
@@ -52,8 +55,8 @@ func (x *exchange) readBodies(ctx context.Context, reply any, replyBytes int) (m
 		}
 		body := contentOf(data)
 		quotedSize := int64(len(body.quoted))
-		if quotedSize > room && !isFirst {
-			break
+		if quotedSize > room {
+			break // trying the others could read many files for nothing
 		}
 		if err := x.Reserve(quotedSize - size); err != nil {
 			return nil, err

@@ -88,16 +88,20 @@ func TestInlineBodiesShareOneLimit(t *testing.T) {
 		t.Errorf("the reply has %d bytes", len(reply))
 	}
 
-	largest := text(bounds.HTTPBodyBytesMax - len(`{,"body":""}`+onQueue))
-	c.ok("queue.send", onQueue+`,"body":`+largest)
-	c.ok("queue.receive", onQueue+inline, largest)
+	markup := `"body":"` + strings.Repeat("<&>", (bounds.HTTPBodyBytesMax-1000)/3) + `"`
+	c.ok("queue.send", onQueue+","+markup)
+	c.ok("queue.receive", onQueue+inline, markup)
+	for _, data := range []string{strings.Repeat("\x00", 200_000), strings.Repeat("\xff", 900_000)} { // too large only as JSON
+		c.ok("queue.send", onQueue+`,"body_file":`+c.upload("queue://a/b/c", data))
+		c.ok("queue.receive", onQueue+inline, `"body_file"`)
+	}
 	c.ok("queue.send", onQueue+`,"body_file":`+c.upload("queue://a/b/c", strings.Repeat("x", bounds.HTTPBodyBytesMax+1)))
 	c.ok("queue.receive", onQueue+inline, `"body_file"`)
 }
 
 func TestJobWithoutRoomForItsBodyIsReleased(t *testing.T) {
-	c := start(t, "--limit", "http_bodies_total_bytes_max=2MiB")
-	c.ok("queue.send", onQueue+`,"body":"`+strings.Repeat("<", 900_000)+`"`) // each takes six bytes in a reply
+	c := start(t, "--limit", "http_bodies_total_bytes_max=2MiB", "--limit", "http_body_bytes_max=8MiB")
+	c.ok("queue.send", onQueue+`,"body_file":`+c.upload("queue://a/b/c", strings.Repeat("x", 3<<20)))
 	c.expect(503, "queue.receive", onQueue+inline, "http_bodies_total_bytes_max")
 	c.ok("queue.receive", onQueue, `"attempt":1`)
 }
