@@ -272,4 +272,15 @@ func TestNginxRepeatsNoPostAndAnswersWithoutNodes(t *testing.T) {
 	}
 	r.expect(summary(w.do("GET", "openapi.json", nil)), unavailable)
 	r.expect(summary(w.do("GET", "queue.follow", nil, "Accept", "text/event-stream")), "^200 text/event-stream event: error\ndata: {.*}\n\n$")
+
+	for _, path := range []string{"stream.follow", "queue.follow", "notice.subscribe", "attachment.download"} {
+		r.expect(summary(w.do("GET", path+"?access_token=a.secret.jwt", nil)), unavailable)
+	}
+	for _, name := range []string{"errors.log", "fitz.log"} {
+		log, err := os.ReadFile(filepath.Join(r.Dir, name))
+		r.must(err)
+		if !strings.Contains(string(log), "queue.send") || strings.Contains(string(log), "a.secret.jwt") {
+			t.Errorf("%s lacks a failed request, or has a JWT:\n%s", name, log)
+		}
+	}
 }
