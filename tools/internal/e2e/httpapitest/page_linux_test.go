@@ -9,6 +9,7 @@ import (
 )
 
 // page runs the guide's function follow with JWTs that last two seconds, and appends a record whenever it fetches one.
+// The second fetch fails.
 const page = `
 const sign = (permission, seconds) => {
   const encode = (part) => Buffer.from(JSON.stringify(part)).toString('base64url');
@@ -17,8 +18,9 @@ const sign = (permission, seconds) => {
   return text + '.' + require('node:crypto').createHmac('sha256', secret).update(text).digest('base64url');
 };
 const route = 'stream://a/b/c';
-let appended = 0, received = 0;
+let fetched = 0, appended = 0, received = 0;
 async function fetchToken() {
+  if (++fetched === 2) throw new TypeError('Failed to fetch');
   const headers = { 'Content-Type': 'application/json', Authorization: 'Bearer ' + sign(route, 600) };
   const body = JSON.stringify({ route, records: [{ body: String(++appended) }] });
   const response = await fetch(api + '/stream.append', { method: 'POST', headers, body });
