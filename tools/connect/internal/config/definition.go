@@ -162,6 +162,12 @@ func (d *Definition) Patience() time.Duration {
 	return 0
 }
 
+// SendsIndependently reports whether the sink is kind.Patient, so that a cancelled send affects no other.
+func (d *Definition) SendsIndependently() bool {
+	_, ok := d.Sink.(kind.Patient)
+	return ok
+}
+
 // Claim returns the most that the source or sink can prove.
 func (d *Definition) Claim() kind.Proof {
 	if d.Source != nil {

@@ -53,7 +53,7 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 			return taken, nil
 		}
 		// A halt would start no send until the longest one has ended, which a patient sink cannot afford.
-		if p.def.Patience() > 0 && ctx.Err() != nil { // the job is cancelled, which says nothing about the server
+		if p.def.SendsIndependently() && ctx.Err() != nil { // the job is cancelled, which says nothing about the server
 			p.peer.leave()
 			return unknown, err
 		}

@@ -196,3 +196,22 @@ func TestLongSendHoldsUpNoOther(t *testing.T) {
 		}
 	})
 }
+
+// briefSpec is a webhook sink with the default timeout.
+type briefSpec struct{ kind.SinkSpec }
+
+func (briefSpec) Patience() time.Duration { return 0 }
+
+func TestCancelledJobDoesNotHaltASinkWithAShortTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newTestPump(t, nil)
+		p.def.Sink, p.sink = briefSpec{}, working{fail: func(string) error { return nil }}
+		job, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		turn := make(chan struct{})
+		close(turn)
+		if got, _ := p.deliver(job, 1, kind.Message{}, turn); got != unknown || p.sending.Err() != nil {
+			t.Errorf("a cancelled job has the result %d, and the pump %v", got, p.sending.Err())
+		}
+	})
+}

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,6 +26,18 @@ func (spec sinkSpec) Patience() time.Duration {
 		return 0
 	}
 	return spec.timeout
+}
+
+// blameFunction returns the error of a request that has taken so long, and has the status, or 0 without an answer.
+// A platform reports a function's own timeout or crash as it would an outage, which uses no attempts, so that the job
+// would run for ever. After 504 or a long wait the function has probably run, so either counts like the sink's timeout.
+func (spec sinkSpec) blameFunction(err error, status int, took time.Duration) error {
+	isFunction := spec.result || spec.Patience() > 0
+	hasRun := status == http.StatusGatewayTimeout || took > usualTimeoutMax
+	if isFunction && hasRun && errors.Is(err, kind.ErrUnavailable) {
+		return kind.Overdue(errors.New(err.Error())) // without its earlier mark
+	}
+	return err
 }
 
 const (

@@ -3,6 +3,7 @@
 package webhook
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -92,6 +93,41 @@ func TestAnswerStaysPrivateUnlessBothFilesAsk(t *testing.T) {
 	}
 	definition := "name: c\nqueue: " + connecttest.Queue + "\nsink: {kind: webhook, endpoint: e, timeout: 901s}"
 	expectOutput(t, rig, 1, "timeout.*15m", "check", connecttest.File(t, definition))
+}
+
+func TestFunctionThatItsPlatformStopsUsesAttempts(t *testing.T) {
+	t.Parallel()
+	r := newReceiver(t, func(w http.ResponseWriter, _ string) { w.WriteHeader(http.StatusGatewayTimeout) })
+	rig := connecttest.NewRig(t, r.endpoint(", allow_result: true"))
+	rig.Apply(functionOfE)
+	rig.StartRunner()
+	queues := rig.Client.Queue()
+	id, err := queues.Send(t.Context(), connecttest.Queue, nil, &fitz.SendOptions{MaxAttempts: 1})
+	kindtest.Check(t, err)
+	job, err := queues.Wait(t.Context(), connecttest.Queue, id, 30*time.Second, nil)
+	if err != nil || job.State != fitz.QueueJobStateDead || !strings.Contains(job.LastError, "504") || len(r.received()) != 2 {
+		t.Errorf("after %d requests: %+v, %v", len(r.received()), job, err)
+	}
+}
+
+func TestOnlyAFunctionThatHasRunIsBlamed(t *testing.T) {
+	function, plain := sinkSpec{timeout: time.Minute}, sinkSpec{timeout: usualTimeoutMax}
+	for _, c := range []struct {
+		spec   sinkSpec
+		status int
+		took   time.Duration
+		blamed bool
+	}{
+		{function, http.StatusBadGateway, time.Second, false},
+		{function, http.StatusBadGateway, 30 * time.Second, true},
+		{function, 0, 30 * time.Second, true},
+		{plain, http.StatusGatewayTimeout, time.Second, false},
+	} {
+		err := c.spec.blameFunction(kind.Unavailable(io.EOF), c.status, c.took)
+		if errors.Is(err, kind.ErrOverdue) != c.blamed || errors.Is(err, kind.ErrUnavailable) == c.blamed {
+			t.Errorf("%+v: %#v", c, err)
+		}
+	}
 }
 
 func TestRouteIsEscapedInItsHeader(t *testing.T) {

@@ -114,6 +114,13 @@ func (s *sink) Close() error {
 }
 
 func (s *sink) Send(ctx context.Context, m kind.Message) error {
+	began := s.clock.Now()
+	status, err := s.post(ctx, m)
+	return s.blameFunction(err, status, s.clock.Now().Sub(began))
+}
+
+// post sends a message. The status is 0 without an answer.
+func (s *sink) post(ctx context.Context, m kind.Message) (status int, _ error) {
 	e, client := s.latest()
 	var connected atomic.Bool
 	request, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -121,20 +128,20 @@ func (s *sink) Send(ctx context.Context, m kind.Message) error {
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	}), e, m)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	answer, err := client.Do(request)
 	if failed := (*url.Error)(nil); errors.As(err, &failed) { // it quotes the URL, whose path may be a secret
-		return unanswered(ctx, failed, connected.Load())
+		return 0, unanswered(ctx, failed, connected.Load())
 	} else if err != nil {
-		return err
+		return 0, err
 	}
 	defer answer.Body.Close()
 	if s.result && answer.StatusCode/100 == 2 {
-		return keepResult(ctx, answer.Body, m.Job)
+		return answer.StatusCode, keepResult(ctx, answer.Body, m.Job)
 	}
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status decides
-	return outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
+	return answer.StatusCode, outcome(answer, func() string { return quotable(text, e) }, s.clock.Wall())
 }
 
 func (s *sink) request(ctx context.Context, e *kind.Endpoint, m kind.Message) (*http.Request, error) {
