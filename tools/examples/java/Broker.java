@@ -7,6 +7,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Predicate;
 import org.openapitools.client.ApiClient;
 import org.openapitools.client.ApiException;
 import org.openapitools.client.api.QueueApi;
@@ -47,11 +48,16 @@ final class Broker {
 
     /** Retries transient errors with exponential backoff. The call must be safe to repeat. */
     static <T> T retrying(Call<T> call) throws ApiException, InterruptedException {
+        return retrying(call, Broker::isTransient);
+    }
+
+    /** Retries the errors that the predicate accepts. */
+    static <T> T retrying(Call<T> call, Predicate<ApiException> retries) throws ApiException, InterruptedException {
         for (int retry = 0; ; retry++) {
             try {
                 return call.run();
             } catch (ApiException e) {
-                if (!isTransient(e) || retry == RETRIES) {
+                if (!retries.test(e) || retry == RETRIES) {
                     throw e;
                 }
                 // The generated client wraps an interrupt and sets its flag again, so this rethrows it.

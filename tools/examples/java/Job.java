@@ -41,7 +41,7 @@ final class Job {
     /** Returns the step's stored value. If it has none, it runs the work and stores what that returns. */
     String step(String name, Callable<String> work) throws Exception {
         var read = new QueueStepsRequest().route(delivery.getRoute()).id(delivery.getId()).name(name);
-        for (var step : Broker.retrying(() -> queues.queueSteps(read)).getSteps()) {
+        for (var step : Broker.retrying(() -> queues.queueSteps(read), Job::retriesInSlot).getSteps()) {
             if (step.getValue() != null) {
                 return step.getValue();
             }
@@ -55,7 +55,7 @@ final class Job {
     Optional<String> await(String name, Duration timeout) throws ApiException, InterruptedException {
         var request = new QueueAwaitStepRequest().route(delivery.getRoute()).receipt(delivery.getReceipt())
             .name(name).timeout(timeout.toMillis() + "ms");
-        var reply = Broker.retrying(() -> queues.queueAwaitStep(request));
+        var reply = Broker.retrying(() -> queues.queueAwaitStep(request), Job::retriesInSlot);
         if (reply.getState() == QueueAwaitStepReply.StateEnum.SUSPENDED) {
             throw new Suspended();
         }
@@ -66,5 +66,13 @@ final class Job {
     /** Waits for a signal that nobody sends. */
     void sleep(String name, Duration time) throws ApiException, InterruptedException {
         await(name, time);
+    }
+
+    /**
+     * A step without room fails its handler at once, because only flows that get a slot can free room. The broker
+     * counts no attempt for that, and redelivers the job when there is room.
+     */
+    private static boolean retriesInSlot(ApiException e) {
+        return Broker.isTransient(e) && !String.valueOf(e.getResponseBody()).contains("\"code\":\"queue.full\"");
     }
 }

@@ -4,8 +4,10 @@ package httpapitest
 
 import (
 	"bufio"
+	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -85,6 +87,7 @@ func TestJava(t *testing.T) {
 			j.runFlow(lines)
 			j.stopAfterGrace(worker, lines)
 			j.stopWithinGrace()
+			j.freeSlotsWithoutRoom()
 		})
 	}
 }
@@ -216,4 +219,28 @@ func (j java) stopWithinGrace() {
 	if job := j.terminateDuring(worker, lines, "1"); string(job.Result) != "rendered in attempt 1" {
 		j.Errorf("a job that ends within the grace is %+v", job)
 	}
+}
+
+// freeSlotsWithoutRoom fills a queue of another broker with flows. Those whose first step has no room must not keep
+// their slots from those that have started.
+func (j java) freeSlotsWithoutRoom() {
+	full := newRig(j.T, 1, "--limit", "queue_bytes_max=20000")
+	j.base, j.jobs = full.startSingle(), full.queues()
+	var last uint64
+	for {
+		id, err := j.jobs.Send(j.ctx, javaQueues+"order", nil, nil)
+		if errors.Is(err, fitz.ErrQueueFull) {
+			break
+		}
+		j.must(err)
+		last = id
+	}
+	j.startWorker()
+	var cancel context.CancelFunc
+	waiting := *j.rig
+	waiting.ctx, cancel = context.WithTimeout(j.ctx, time.Minute) // in which each slot would get through one job
+	defer cancel()
+	j.rig = &waiting
+	j.awaitJob("order", last, func(job fitz.QueueJobRecord) bool { return job.State == fitz.QueueJobStateDelayed && job.Attempts == 0 })
+	j.awaitJob("order", 1, func(job fitz.QueueJobRecord) bool { return job.AwaitedStep == "approval" })
 }
