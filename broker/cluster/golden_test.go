@@ -54,6 +54,9 @@ func TestFramesArePinned(t *testing.T) {
 	}, nil)
 	pin("itemReport with the agreed names", link.Control, itemReport, &replica.Report{Name: "a", ID: 1, Names: names, Wanted: names}, nil)
 	pin("itemReport with domains", link.Control, itemReport, &replica.Report{Name: "a", ID: 1, Names: names, Domains: 1 << 55}, nil)
+	pin("itemReport with an index", link.Control, itemReport, &replica.Report{
+		Name: "a", ID: 1, Names: names, Indexing: true, Agreement: agreement.Report{Process: 2, IndexBudget: 3},
+	}, nil)
 	f.RequireConstants("item")
 	f.RequireFields(replica.Report{}, replica.Files{}, agreement.Report{})
 }
