@@ -32,6 +32,7 @@ type family struct {
 	waiters  waiters
 
 	finishing finishing
+	pilots    pilots
 	roomTimer roomTimer
 
 	secret      [sha256.Size]byte    // from which tokens are drawn

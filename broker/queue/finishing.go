@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -70,7 +71,7 @@ func (f *family) mayFinish(j *backlog.Job, v *roomVerdict, n *backlog.Need, ahea
 	if !admitted {
 		rank += int(ahead)
 	}
-	if rank >= bounds.QueueFinishingFlowsMax {
+	if !admitted && rank >= bounds.QueueFinishingFlowsMax {
 		return false
 	}
 	x, held := &f.finishing, f.heldByFlows()
@@ -89,8 +90,7 @@ func (f *family) mayFinish(j *backlog.Job, v *roomVerdict, n *backlog.Need, ahea
 	return true
 }
 
-// takeFinishingSlot follows mayFinish. The other jobs of a flow that gets a slot stop waiting for room, because the
-// flow could not end without them.
+// takeFinishingSlot follows mayFinish.
 func (f *family) takeFinishingSlot(j *backlog.Job, v *roomVerdict) {
 	x := &f.finishing
 	for m, held := range f.heldByFlows() {
@@ -98,16 +98,44 @@ func (f *family) takeFinishingSlot(j *backlog.Job, v *roomVerdict) {
 			x.base[m], x.hasBase[m] = held, true
 		}
 	}
-	if _, admitted := f.finishingRank(j); admitted {
-		return
+	if rank, admitted := f.finishingRank(j); !admitted {
+		f.admitFinishing(f.rootOf(j), rank)
 	}
-	root := f.rootOf(j)
-	x.roots = append(x.roots, root)
-	retry := func(member *backlog.Job) {
+}
+
+// admitFinishing makes a flow a finishing one. Its jobs stop waiting for room, because it could not end without them.
+func (f *family) admitFinishing(root *backlog.Job, rank int) {
+	f.finishing.roots = slices.Insert(f.finishing.roots, rank, root)
+	f.eachMember(root, func(member *backlog.Job) {
 		if member.WaitsForRoom() {
 			f.Jobs.Retry(member)
 		}
+	})
+}
+
+// eachMember yields a job and its unfinished descendants.
+func (f *family) eachMember(root *backlog.Job, yield func(*backlog.Job)) {
+	yield(root)
+	f.Flows.Node(root.ID).Descendants(yield)
+}
+
+// admitGroupHeads admits the flows that wait for room while they block a finishing flow in a group, even if all slots
+// are taken. Neither could end otherwise. Each goes ahead of the flow that it blocks, and they share the same bytes.
+func (f *family) admitGroupHeads() {
+	for _, root := range slices.Clone(f.finishing.roots) {
+		heads := map[uint64]*backlog.Job{}
+		f.eachMember(root, func(member *backlog.Job) {
+			if head := member.GroupHead(); head != nil {
+				heads[head.ID] = head
+			}
+		})
+		for _, id := range slices.Sorted(maps.Keys(heads)) {
+			head, waits := heads[id], false
+			f.eachMember(head, func(member *backlog.Job) { waits = waits || member.WaitsForRoom() })
+			rank, finishes := f.finishingRank(root)
+			if _, admitted := f.finishingRank(head); waits && finishes && !admitted {
+				f.admitFinishing(f.rootOf(head), rank)
+			}
+		}
 	}
-	retry(root)
-	f.Flows.Node(root.ID).Descendants(retry)
 }

@@ -139,14 +139,18 @@ func (g growth) check(f *family, r pattern.Route) *domain.Rejection {
 		depth, bytes, deadLetters = q.Depth(), f.BytesOf(q), q.Count(backlog.Dead)
 	}
 	exceeds := func(used, added, limit int64) bool { return used+added > limit && (added > 0 || !g.unique) }
-	switch index := f.IndexRoom(); {
+	index := f.IndexRoom()
+	crowds := g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free)
+	switch {
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
 		return full("queue_depth_max", "queue", deadLetters)
 	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
 		return full("queue_bytes_max", "queue", deadLetters)
+	case (crowds || g.index > max(index.Free, 0)) && f.sharesExcess(r.Path(), g.index):
+		return nil
 	case exceeds(0, g.index, index.Free):
 		return full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
-	case g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free):
+	case crowds:
 		rejection := full(index.Limit, "queue", deadLetters)
 		rejection.Text += "; the rest of the index is kept for the family's smaller queues"
 		return rejection

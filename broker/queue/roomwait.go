@@ -3,6 +3,7 @@ package queue
 import (
 	"time"
 
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
@@ -59,13 +60,17 @@ func (f *family) retryWhereRoom() {
 func (f *family) hasRoomFor(l *backlog.RoomLine) bool {
 	j, ahead := l.First(), int64(l.Retrying())
 	v := f.judgeRoom(f.stepStage(j), &l.Need, ahead)
+	if v.pilotOnly {
+		return f.pilots.admits(j, ahead)
+	}
 	return v.rejection == nil || v.needsFinishingSlot() && f.mayFinish(j, &v, &l.Need, ahead)
 }
 
 // roomTimer makes the family take a step while jobs wait for room.
 type roomTimer struct {
 	timer.Deadline
-	family *family
+	family     *family
+	nextGroups clock.Instant // for admitGroupHeads, which walks the finishing flows
 }
 
 // Expire is part of timer.Task. The step ends with announce, which calls retryWhereRoom.
@@ -73,6 +78,10 @@ func (t *roomTimer) Expire() {
 	f := t.family
 	if lines := f.Jobs.RoomLines(); lines > 0 {
 		f.Then(func() { measureStorage(f.domain, f.Number) })
+		if now := f.Clock.Now(); now >= t.nextGroups {
+			t.nextGroups = now.Add(roomPoll)
+			f.admitGroupHeads()
+		}
 		rounds := time.Duration((lines + linesExamined - 1) / linesExamined)
 		f.Wheel.Set(t, f.Clock.Now().Add(max(roomPoll/rounds, time.Millisecond)))
 	}

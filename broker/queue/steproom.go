@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/state"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -32,6 +33,9 @@ const (
 	startShare  = 32
 )
 
+// smallQueueShare is the part of the index's limit up to which a queue takes sends in the excess.
+const smallQueueShare = 64
+
 // medium is what a limit protects.
 type medium uint8
 
@@ -53,7 +57,7 @@ type gauge struct {
 }
 
 // stopsNewFlows reports whether new flows must wait. They do not if the started ones hold little, because a backlog
-// that alone fills the limit could otherwise never drain. ahead requests like this one precede it.
+// that alone fills the limit would otherwise drain only through its pilots. ahead requests like this one precede it.
 func (g *gauge) stopsNewFlows(ahead int64) bool {
 	full := g.crowded || g.free < max(g.added*(ahead+1), 1)
 	return full && g.held+g.added*ahead > g.size/startShare
@@ -117,6 +121,22 @@ func (f *family) indexGauges(all []gauge, n *backlog.Need, held int64) []gauge {
 	return all
 }
 
+// sharesExcess reports whether a send that adds so much to the index is accepted because its queue is small, and only
+// started flows have filled the index. A step's function may send an ordinary job, and its flow would die of a rejection.
+func (f *family) sharesExcess(path string, added int64) bool {
+	own, held := f.IndexBytesOf(path)+added, f.heldByFlows()[inMemory]
+	for _, g := range f.indexGauges(make([]gauge, 0, 2), &backlog.Need{Path: path, Index: added}, held) {
+		fits := added <= g.free && !f.CrowdsOut(path, added, g.free)
+		small := own <= max(g.size/smallQueueShare, 2*bounds.QueueOverhead)
+		// The flows stop at the excess and the finishing bytes, so a quarter more is left for these sends.
+		allowed := min(held, g.excess+g.excess/excessShare+f.finishingBytes(inMemory))
+		if !fits && (!small || added-g.free > allowed) {
+			return false
+		}
+	}
+	return true
+}
+
 // families returns how many families share the budget.
 func (f *family) families() int64 { return max(int64(f.Store.Families()), 1) }
 
@@ -125,6 +145,7 @@ type roomVerdict struct {
 	rejection *domain.Rejection // unless it fits, or its flow is one of the finishing ones
 	beyond    [media]bool       // where it exceeds the excess, so that only a finishing flow gets it
 	within    [media]bool       // where the limits that it uses are all within their excess
+	pilotOnly bool              // new flows must wait, but the excess has room for a pilot
 }
 
 func (v *roomVerdict) needsFinishingSlot() bool { return v.beyond != [media]bool{} }
@@ -142,14 +163,20 @@ func (f *family) judgeRoom(s stage, n *backlog.Need, ahead int64) (v roomVerdict
 	for _, g := range f.gauges(make([]gauge, 0, 5), n, inQuota) {
 		overdraft := g.overdraft(ahead)
 		switch {
-		case s == firstStep && g.stopsNewFlows(ahead), s == earlySignal && overdraft > g.excess:
-			return roomVerdict{rejection: f.noRoom(g.name, n.Path)}
 		case overdraft <= g.excess:
+			if s == firstStep && g.stopsNewFlows(ahead) {
+				v.pilotOnly, v.rejection = true, f.noRoom(g.name, n.Path)
+			}
 			continue
+		case s == firstStep && g.stopsNewFlows(ahead), s == earlySignal:
+			return roomVerdict{rejection: f.noRoom(g.name, n.Path)}
 		case s != finishedWork || overdraft > 2*g.excess+f.finishingBytes(g.medium):
 			v.beyond[g.medium], v.rejection = true, f.noRoom(g.name, n.Path)
 		}
 		v.within[g.medium] = false
+	}
+	if v.pilotOnly && v.needsFinishingSlot() {
+		return roomVerdict{rejection: v.rejection}
 	}
 	return v
 }
@@ -173,6 +200,10 @@ func (f *family) claimRoom(j *backlog.Job, step string, s stage, n backlog.Need)
 	f.finishing.note(&v)
 	if v.needsFinishingSlot() && f.mayFinish(j, &v, &n, 0) {
 		f.takeFinishingSlot(j, &v)
+		v.rejection = nil
+	}
+	if v.pilotOnly && f.pilots.admits(j, 0) {
+		f.pilots.add(j)
 		v.rejection = nil
 	}
 	switch earlier := j.Run().Shortage; {

@@ -89,8 +89,15 @@ func (o *orders) run(d delivery) {
 	}
 }
 
-// work runs what is ready, and lets time pass, until so many orders are shipped.
+// work is drain, after which no step may be left.
 func (o *orders) work(want int) {
+	o.w.t.Helper()
+	o.drain(want)
+	o.hasNoSteps()
+}
+
+// drain runs what is ready, and lets time pass, until so many orders are shipped.
+func (o *orders) drain(want int) {
 	o.w.t.Helper()
 	for idle := 0; o.shipped < want; {
 		var reply wire.QueueTakeReply
@@ -113,7 +120,6 @@ func (o *orders) work(want int) {
 			o.w.t.Fatalf("%s has run %d times", effect, count)
 		}
 	}
-	o.hasNoSteps()
 }
 
 //
@@ -135,7 +141,8 @@ func TestBacklogOfFlowsDrainsAtEveryLimit(t *testing.T) {
 				t.Fatalf("%d orders fit", sent)
 			}
 			o.work(sent)
-			if l := o.w.Limits; (l.QueueIndexBytesMax == limit || l.QueueIndexTotalBytesMax == limit) && o.peak > limit*3/2 {
+			const most = limit*5/4 + bounds.QueueFinishingFlowsMax*2048 // the excess, and the flows that finish beyond it
+			if l := o.w.Limits; (l.QueueIndexBytesMax == limit || l.QueueIndexTotalBytesMax == limit) && o.peak > most {
 				t.Errorf("the index has reached %d bytes", o.peak)
 			}
 		})
@@ -223,6 +230,65 @@ func TestValueOfAStepThatWasLetThroughIsStoredWhileAllSlotsAreTaken(t *testing.T
 	}
 }
 
+//
+func TestBacklogDrainsWhileStartedFlowsFreeNothing(t *testing.T) {
+	const limit, holders = 64 << 10, 8
+	for name, hold := range map[string]func(*orders, delivery){
+		"dead letters": func(o *orders, d delivery) { o.settle(outcome(d, again, "declined")) },
+		"sleepers":     func(o *orders, d delivery) { o.await(d, "renewal", 30*24*time.Hour, "suspended") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newOrders(inMemory(t, func(l *bounds.Limits) { l.QueueBytesMax = limit }), 500)
+			o.fill(holders)
+			for _, d := range o.take(holders, strings.TrimSpace(strings.Repeat("order ", holders))) {
+				o.step(d, "charge")
+				hold(o, d)
+			}
+			o.drain(o.fill(2000))
+		})
+	}
+}
+
+//
+func TestFlowThatBlocksAFinishingOneInAGroupFinishesToo(t *testing.T) {
+	const flows = bounds.QueueFinishingFlowsMax + 3
+	o := newOrders(inMemory(t, nil), 1)
+	o.fill(flows)
+	running := o.take(flows, strings.TrimSpace(strings.Repeat("order ", flows)))
+	for _, d := range running {
+		o.step(d, "charge")
+	}
+	for i, d := range running {
+		if i == flows-bounds.QueueFinishingFlowsMax { // the earlier flows get no slot, and their children go first
+			o.w.Limits.QueueIndexBytesMax = 8 << 10
+		}
+		o.sendBatch(batchUnder(d.MessageID, "pack", entry{Body: []byte("parcel"), Group: "printer", HasGroup: true}))
+		o.await(d, "pack", untimed, "suspended")
+	}
+	parcel := o.take(1, "parcel")[0]
+	o.run(parcel)
+	equal(t, o.queueInfo().WaitingForRoom, 1)
+	o.w.Advance(time.Second)
+	equal(t, o.readStep(o.take(1, "parcel")[0], "weigh"), 0)
+}
+
+//
+func TestSmallQueueTakesSendsWhileStartedFlowsUseTheExcess(t *testing.T) {
+	const limit, mail = 64 << 10, "queue://acme/app/mail"
+	w, s, order := startFlow(t, func(l *bounds.Limits) { l.QueueIndexBytesMax = limit })
+	for i := 0; w.Metric("fitz_queue_index_bytes") < limit*5/4; i++ {
+		s.sendBatch(batchUnder(order.MessageID, fmt.Sprint(i), plain("a", "b")...))
+	}
+	equal(t, s.try(jobs, "", 0), wire.CodeQueueFull)
+	sent := 0
+	for sent < 100 && s.try(mail, "", 0) == 0 {
+		sent++
+	}
+	if sent == 0 || sent == 100 {
+		t.Errorf("the small queue has taken %d jobs", sent)
+	}
+}
+
 func (s stepper) queueInfo() (info wire.QueueInfoReply) {
 	s.w.t.Helper()
 	equal(s.w.t, s.Call(wire.TypeQueueInfo, &wire.QueueInfoRequest{Route: jobs}, &info), 0)
@@ -236,6 +302,7 @@ func withoutRoom(t *testing.T, order entry) (s stepper, running delivery, holder
 	holder = s.send(entry{Body: make([]byte, 3000), Delay: 86400, HasDelay: true})
 	s.set(holder, "early", strings.Repeat("x", 1000))
 	running = s.take(1, "order")[0]
+	s.w.Limits.QueueBytesMax = 3500 // which leaves no excess
 	equal(t, s.readStep(running, "charge"), wire.CodeQueueFull)
 	return s, running, holder
 }

@@ -11,3 +11,11 @@ func (q *Queue) GroupSize(name string) int {
 	}
 	return 0
 }
+
+// GroupHead returns the first job of a blocked job's group, or nil if it is not blocked or has no group.
+func (j *Job) GroupHead() *Job {
+	if j.state != Blocked || j.Extras().Group == "" {
+		return nil
+	}
+	return j.Queue.chains.groups[j.Extras().Group].head()
+}

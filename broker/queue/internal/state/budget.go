@@ -86,9 +86,14 @@ func (f *Family) ExceedsShare(path string, added, free, factor int64) bool {
 	if (f.IndexBytes()+added)/factor <= free { // the usual case, which needs no look-up
 		return false
 	}
-	own := f.Idempotency.BytesOf(path) + f.Flows.IndexBytesOf(path) + added
+	return (f.IndexBytesOf(path)+added)/factor > max(free, bounds.QueueOverhead)
+}
+
+// IndexBytesOf returns a queue's part of IndexBytes.
+func (f *Family) IndexBytesOf(path string) int64 {
+	own := f.Idempotency.BytesOf(path) + f.Flows.IndexBytesOf(path)
 	if q := f.Jobs.Queue(path); q != nil {
 		own += q.Stats().IndexBytes
 	}
-	return own/factor > max(free, bounds.QueueOverhead)
+	return own
 }
