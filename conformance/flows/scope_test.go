@@ -220,7 +220,7 @@ var rules = []rule{
 		x = startSite(t, x.sdk, "--limit", fmt.Sprint("queue_bytes_max=", room))
 		filler, err := x.queue.Send(t.Context(), children, make([]byte, room-bounds.QueueMessageOverhead), &fitz.SendOptions{Delay: time.Hour})
 		check(t, err)
-		_, err = x.queue.SetStep(t.Context(), children, filler, "held", make([]byte, room/8), nil) // so new flows wait
+		_, err = x.queue.SetStep(t.Context(), children, filler, "held", make([]byte, room/4), nil) // the whole excess
 		check(t, err)
 		x.startWorker(t)
 		j := x.send(t, 1, succeed, scope(try(send("pack", x.child(succeed))).catch(step("refund")), wait("pack"), step("end")))

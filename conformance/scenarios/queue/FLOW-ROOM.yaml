@@ -19,6 +19,7 @@ steps:
   - {do: queue.take, on: p, args: $take, save: {m: deliveries.1}}
   - repeat: {times: 8, steps: [{do: queue.enqueue, on: p, args: {route: $C, body: x}}]}
   - {do: queue.enqueue, on: p, args: {route: $C, body: x}, err: $full}
+  - {do: queue.enqueue, on: p, args: {route: $C, body: x, parent: {route: $R, id: $a, step: pick}}}
   - {do: queue.enqueue, on: p, args: {route: $C, body: x, parent: {route: $R, id: $a, step: pack}}}
   - {do: queue.enqueue, on: p, args: {route: $C, body: x, parent: {route: $R, id: $b, step: pack}}, err: $full}
   - {do: queue.enqueue, on: p, args: {route: $C, body: x, parent: {route: $R, id: $a, step: label}}}
