@@ -32,7 +32,9 @@ const share = ({ used, limit }: Limit): number => used / limit;
 
 function amount({ name, used, limit }: Limit): string {
   const format = /_bytes_|_quota$/.test(name) ? size : count;
-  return `${format(used)} of ${format(limit)}`;
+  const [part, whole] = [format(used), format(limit)];
+  const sameUnit = part.split(' ')[1] === whole.split(' ')[1]; // one mention fits the column
+  return `${sameUnit ? part.split(' ')[0] : part} of ${whole}`;
 }
 
 export class OverviewView extends View {
