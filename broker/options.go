@@ -54,10 +54,14 @@ func WithListener(l config.Listener, socket net.Listener) Option {
 	return func(b *Broker) { b.setup.Doors = append(b.setup.Doors, &host.Door{Config: l, Socket: socket}) }
 }
 
-// WithPreparation makes Start call prepare once the broker serves, and before it logs its listeners
-// and writes the addresses file. An error fails the start.
-func WithPreparation(prepare func(context.Context) error) Option {
-	return func(b *Broker) { b.setup.Prepare = prepare }
+// WithPreparation is WithListener for a TCP listener that is served first. Start then calls prepare,
+// and the broker is not ready for other clients until that returns. An error fails the start.
+func WithPreparation(l config.Listener, socket net.Listener, prepare func(context.Context) error) Option {
+	return func(b *Broker) {
+		door := &host.Door{Config: l, Socket: socket}
+		b.setup.Doors = append(b.setup.Doors, door)
+		b.setup.Prepare, b.setup.PrepareDoor = prepare, door
+	}
 }
 
 // WithAddress makes the addresses file and Addresses name an address that something else than the broker serves.

@@ -22,6 +22,8 @@ import (
 	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // retryClock hands the timers of the retries to the test.
@@ -221,4 +223,45 @@ func TestFailedStartClosesAGivenListenerOnce(t *testing.T) {
 			t.Errorf("%s: closed %d times, error %v", name, closes, err)
 		}
 	}
+}
+
+func TestClientsWaitForThePreparation(t *testing.T) {
+	c, memory := &config.Config{Limits: bounds.Default()}, transport.NewMemory()
+	served, finish := make(chan error, 1), make(chan struct{})
+	clients, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	door := &firstAccept{Listener: clients}
+	s := beginStart(t, c, broker.WithListener(c.MemoryListener(), door),
+		broker.WithPreparation(c.ContractListener(), memory, func(ctx context.Context) error {
+			conn, err := memory.Dial(ctx, "", "") // returns once it is accepted
+			if err == nil {
+				err = conn.Close()
+			}
+			served <- err
+			<-finish
+			return nil
+		}))
+	if err := <-served; err != nil {
+		t.Error(err)
+	}
+	s.probes(t, http.StatusServiceUnavailable)
+	if door.called.Load() {
+		t.Error("the broker accepts clients during its preparation")
+	}
+	close(finish)
+	s.started(t)
+	s.probes(t, http.StatusOK)
+}
+
+// firstAccept records that the broker has begun to accept.
+type firstAccept struct {
+	net.Listener
+	called atomic.Bool
+}
+
+func (l *firstAccept) Accept() (net.Conn, error) {
+	l.called.Store(true)
+	return l.Listener.Accept()
 }

@@ -192,6 +192,11 @@ func TestDevFollowsItsContract(t *testing.T) {
 
 	writeContract(t, file, "format: 1\ncontract: renamed\n")
 	expect("shop.yaml is applied: remove policy", 0)
+
+	writeContract(t, file, mailContract("renamed", "max_attempts: 7"))
+	expect("shop.yaml is applied", 7)
+	writeContract(t, file, strings.ReplaceAll(mailContract("other", "max_attempts: 7"), "queue://shop/", "queue://other/"))
+	expect("remove policy "+mailQueue, 0)
 }
 
 func TestDevMovesAQueueBetweenContractsInEitherOrder(t *testing.T) {
@@ -231,4 +236,28 @@ func TestDevThatCannotStartNamesTheCureInOneLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	fails("upgrade fitzd, or delete that folder")
+}
+
+func TestOrdinaryBrokerNeverSharesAFolderWithDev(t *testing.T) {
+	t.Chdir(t.TempDir())
+	startDev(t).stop()
+	start := func(args ...string) (int, string) {
+		var stdout, stderr output
+		signals := make(chan os.Signal, 1)
+		signals <- syscall.SIGTERM // if it starts
+		return run(slices.Concat(args, freePorts), noEnvironment, &stdout, &stderr, signals), stderr.String()
+	}
+	mark := filepath.Join(".fitz-dev", "FITZ-DEV")
+	if code, text := start("--data-dir=.fitz-dev"); code != program.ExitConfig || !strings.Contains(text, "delete "+mark) {
+		t.Errorf("exit %d: %s", code, text)
+	}
+	if err := os.Remove(mark); err != nil {
+		t.Fatal(err)
+	}
+	if code, text := start("--data-dir=.fitz-dev"); code != program.ExitDone {
+		t.Errorf("after the cure: exit %d: %s", code, text)
+	}
+	if code, text := start("dev"); code != program.ExitConfig {
+		t.Errorf("fitzd dev after the takeover: exit %d: %s", code, text)
+	}
 }

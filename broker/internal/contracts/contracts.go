@@ -40,6 +40,7 @@ type file struct {
 	settled  state              // the last one that was parsed
 	contract *contract.Contract // the last valid one
 	pending  bool               // contract is not applied yet
+	applied  string             // the name under which it was last applied
 }
 
 // state is the content of a file, or why it cannot be read.
@@ -99,7 +100,7 @@ func (s *Set) Options() []broker.Option {
 	if len(s.files) == 0 {
 		return nil
 	}
-	return []broker.Option{broker.WithListener(s.config.ContractListener(), s.memory), broker.WithPreparation(s.applyAll)}
+	return []broker.Option{broker.WithPreparation(s.config.ContractListener(), s.memory, s.applyAll)}
 }
 
 func (s *Set) applyAll(ctx context.Context) error {
@@ -117,7 +118,7 @@ func (s *Set) applyPending(ctx context.Context, applied func(*file, []deploy.Cha
 			if !f.pending {
 				continue
 			}
-			changes, err := s.apply(ctx, f.contract)
+			changes, err := s.applyFile(ctx, f)
 			if err != nil {
 				failures = append(failures, fmt.Errorf("%s is not applied: %w", f.path, err))
 				continue
@@ -127,6 +128,21 @@ func (s *Set) applyPending(ctx context.Context, applied func(*file, []deploy.Cha
 		}
 	}
 	return failures
+}
+
+// applyFile applies a file's contract. After a rename it also removes what only the former name has,
+// such as a schedule that would keep running.
+func (s *Set) applyFile(ctx context.Context, f *file) ([]deploy.Change, error) {
+	changes, err := s.apply(ctx, f.contract)
+	if err == nil && f.applied != "" && s.named(f.applied) == nil {
+		var removed []deploy.Change
+		removed, err = s.apply(ctx, &contract.Contract{Name: f.applied})
+		changes = append(changes, removed...)
+	}
+	if err == nil {
+		f.applied = f.contract.Name
+	}
+	return changes, err
 }
 
 // apply makes the broker match a contract, and returns the changes. Only fitzd dev removes what the

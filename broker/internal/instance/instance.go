@@ -51,7 +51,8 @@ type Setup struct {
 	Term          *Term          // nil in a single broker
 	Cluster       admin.Cluster  // of the node that has the Term
 
-	Prepare func(context.Context) error // of broker.WithPreparation; may be nil
+	Prepare     func(context.Context) error // of broker.WithPreparation; may be nil
+	PrepareDoor *host.Door                  // the only one that admits sessions during Prepare
 }
 
 // NewSetup returns the setup of a broker without options.
@@ -117,11 +118,13 @@ func Start(ctx context.Context, a *host.Acceptor, s *Setup) (Running, error) {
 	} else if err = in.host.AwaitDependencies(ctx, in.serveHTTP); err == nil {
 		err = in.openLocalStore()
 	}
+	if err == nil {
+		err = in.run(ctx)
+	}
 	if err != nil {
 		in.Abort() // a start that fails logs only its reason (ST-07)
 		return nil, err
 	}
-	in.run()
 	return in, nil
 }
 
@@ -216,8 +219,8 @@ func (in *instance) serveHTTP(d *host.Door) {
 	}
 }
 
-// run runs the domains and admits sessions. It follows listen and the opening of the store.
-func (in *instance) run() {
+// run runs the domains and the preparation, and then admits sessions. It follows listen and the opening of the store.
+func (in *instance) run(ctx context.Context) error {
 	a := in.acceptor
 	manageFamilies := in.familyManager.Start()
 	a.Run(func(context.Context) { manageFamilies() })
@@ -227,15 +230,29 @@ func (in *instance) run() {
 	if in.KeepsHistory && slices.ContainsFunc(in.Doors, (*host.Door).IsAdmin) {
 		a.Run(in.history.Run)
 	}
+	if in.Prepare != nil {
+		in.serveSessions(in.PrepareDoor)
+		if err := in.Prepare(ctx); err != nil {
+			return err
+		}
+	}
 	in.state.Store(adminapi.StatusStateReady)
 	close(in.becameReady)
 	for _, d := range in.Doors {
-		switch d.Config.Transport {
-		case config.TransportTCP:
-			a.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewTCP) })
-		case config.TransportQUIC:
-			a.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewQUIC) })
+		if d != in.PrepareDoor {
+			in.serveSessions(d)
 		}
+	}
+	return nil
+}
+
+// serveSessions serves a TCP or QUIC door.
+func (in *instance) serveSessions(d *host.Door) {
+	switch d.Config.Transport {
+	case config.TransportTCP:
+		in.acceptor.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewTCP) })
+	case config.TransportQUIC:
+		in.acceptor.Run(func(context.Context) { in.accept(d.Socket, in.host.SessionDoor(d.Config), transport.NewQUIC) })
 	}
 }
 

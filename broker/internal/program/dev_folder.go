@@ -11,6 +11,16 @@ import (
 // devMark is the file by which fitzd dev knows its own data folder.
 const devMark = "FITZ-DEV"
 
+// rejectDevFolder keeps an ordinary broker's data out of a folder that fitzd dev would open later.
+func rejectDevFolder(dir string) error {
+	mark := filepath.Join(dir, devMark)
+	if _, err := os.Stat(mark); err != nil {
+		return nil // the store reports a folder that cannot be read
+	}
+	return fmt.Errorf("%s belongs to fitzd dev, which shows its data without a token; "+
+		"name another folder, or delete %s to take this one over", dir, mark)
+}
+
 // claimDevFolder marks a new or empty folder as that of fitzd dev. It rejects any other without the
 // mark, because fitzd dev shows all data without a token and prunes what a contract no longer has.
 func claimDevFolder(dir string) error {

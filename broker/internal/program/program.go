@@ -108,6 +108,11 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 		signals, stop = signalAtHangup(signals)
 		defer stop()
 	}
+	if action == config.Serve && c.Dev == nil && c.Storage == config.StorageLocal {
+		if err := rejectDevFolder(c.DataDir); err != nil {
+			return p.Fail(stderr, ExitConfig, err)
+		}
+	}
 	opens := action == config.CheckData || action == config.InitCluster || action == config.RecoverCluster
 	if opens || action == config.Serve && c.Storage == config.StorageLocal {
 		disk.AwaitEnd(c.DataDir) // of a broker that has just been killed
