@@ -26,6 +26,8 @@ type options struct {
 	tokens bool
 	stored bool
 	secure *secure // nil: without TLS
+
+	contracts []string // paths
 }
 
 // WithLimits changes the bounds of the broker.
@@ -105,6 +107,7 @@ func Start(tb testing.TB, change ...Option) *Broker {
 	}
 	b.start()
 	tb.Cleanup(b.Stop)
+	b.applyContracts()
 	return b
 }
 
@@ -255,4 +258,7 @@ func (b *Broker) Restart() {
 	b.tb.Helper()
 	b.Stop()
 	b.start()
+	if b.disk == nil {
+		b.applyContracts()
+	}
 }

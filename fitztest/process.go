@@ -17,9 +17,10 @@ import (
 
 const (
 	binaryVariable = "FITZ_BROKER_BINARY"
-	installAdvice  = `"uv tool install fitzwire-broker" installs it`
-	startTimeout   = time.Minute
-	startPoll      = 10 * time.Millisecond
+	installAdvice  = `"uv tool install fitzwire-broker" installs it, ` +
+		`or build it in a clone of Fitz as docs/operating/install.md describes`
+	startTimeout = time.Minute
+	startPoll    = 10 * time.Millisecond
 )
 
 // BrokerProcess is a fitzd process with memory storage on free loopback ports. Use it where Start does not fit: for a

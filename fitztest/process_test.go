@@ -26,9 +26,14 @@ func (f failing) Fatal(args ...any) {
 }
 
 func startFailure(t *testing.T, args ...string) string {
+	return failure(t, func(tb testing.TB) { fitztest.StartProcess(tb, args...) })
+}
+
+// failure returns why start has failed the test.
+func failure(t *testing.T, start func(testing.TB)) string {
 	f := failing{t, make(chan string, 1)}
 	go func() {
-		fitztest.StartProcess(f, args...)
+		start(f)
 		f.why <- "it has started"
 	}()
 	return <-f.why
@@ -38,7 +43,7 @@ func TestMissingBrokerBinaryIsOneLine(t *testing.T) {
 	t.Setenv("FITZ_BROKER_BINARY", "")
 	t.Setenv("PATH", t.TempDir())
 	why := startFailure(t)
-	if !strings.Contains(why, "put fitzd on PATH or set FITZ_BROKER_BINARY") ||
+	if !strings.Contains(why, "put fitzd on PATH or set FITZ_BROKER_BINARY") || !strings.Contains(why, "install.md") ||
 		!strings.Contains(why, "uv tool install fitzwire-broker") || strings.Contains(why, "\n") {
 		t.Error(why)
 	}
@@ -53,15 +58,7 @@ func TestBrokerProcessAppliesAContract(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("FITZ_BROKER_BINARY", binary)
-	const contract = `contract: app
-format: 1
-types: {Job: {type: object, properties: {to: {type: string}}}}
-queues: {jobs: {route: "queue://a/b/c", job: Job, policy: {max_attempts: 5}}}
-`
-	file := filepath.Join(t.TempDir(), "app.yaml")
-	if err := os.WriteFile(file, []byte(contract), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeContract(t, "max_attempts: 5")
 	client, err := fitz.Connect(t.Context(), fitztest.StartProcess(t, "--contract="+file).URL)
 	if err != nil {
 		t.Fatal(err)
