@@ -115,7 +115,7 @@ func (f *file) orUnset(v *descriptor.Value, x string, owner *descriptor.Type) st
 	if !v.Omittable || v.Nullable || v.Optional() && v.Fraction == nil && f.encode(v, x, "") == x { // "or None" follows
 		return x
 	}
-	if owner != nil && !owner.Received { // see acceptNone
+	if owner != nil && !owner.Received { // see widenConstructor
 		return x
 	}
 	if owner != nil { // its annotation has no None, for the sake of its readers, so a checker would reject a comparison
@@ -147,6 +147,7 @@ func (f *file) declare(t *descriptor.Type) {
 	f.P("")
 	var parameters []string
 	var options []*descriptor.Value // those whose attribute is never None
+	var ids []*descriptor.Value     // those that may be given as strings
 	for _, v := range t.Fields {
 		initial := ""
 		switch {
@@ -164,13 +165,16 @@ func (f *file) declare(t *descriptor.Type) {
 		if v.Omittable && !t.Received && optional(typ) != typ {
 			options = append(options, v)
 		}
+		if v.IsID() && t.Sent {
+			typ, ids = f.annotation(v, asParameter), append(ids, v)
+		}
 		if v.Omittable {
 			typ = optional(typ) + " = ..."
 		}
 		parameters = append(parameters, local(v.Name)+": "+typ)
 	}
-	if len(options) > 0 {
-		f.acceptNone(parameters, options)
+	if len(options) > 0 || len(ids) > 0 {
+		f.widenConstructor(parameters, options, ids)
 	}
 	if t.Sent {
 		f.encoder(t)
@@ -182,9 +186,9 @@ func (f *file) declare(t *descriptor.Type) {
 	}
 }
 
-// acceptNone lets a dataclass's constructor take None for its options, and stores their defaults instead. Code that
-// reads the attributes therefore needs no check for None.
-func (f *file) acceptNone(parameters []string, options []*descriptor.Value) {
+// widenConstructor lets a dataclass's constructor take None for its options and strings for its IDs, and stores the
+// defaults and the numbers instead. Code that reads the attributes therefore needs no check for None or a string.
+func (f *file) widenConstructor(parameters []string, options, ids []*descriptor.Value) {
 	f.P("")
 	f.P("    if %s:", f.use("typing", "TYPE_CHECKING"))
 	f.P("")
@@ -203,6 +207,9 @@ func (f *file) acceptNone(parameters []string, options []*descriptor.Value) {
 		}
 		f.P("        if self.%s is None:  # pyright: ignore[reportUnnecessaryComparison]", local(v.Name))
 		f.P("            object.__setattr__(self, %s, %s)", quoted(local(v.Name)), unset)
+	}
+	for _, v := range ids {
+		f.P("        object.__setattr__(self, %s, %s)", quoted(local(v.Name)), f.encode(v, "self."+local(v.Name), ""))
 	}
 }
 

@@ -21,7 +21,7 @@ public sealed class ProcessTests
     {
         var error = Assert.Throws<InvalidOperationException>(() => BrokerProcess.Start($"{RealBroker.Binary}-missing"));
         Assert.Matches("^cannot run .*: put fitzd on PATH or set FITZ_BROKER_BINARY .*$", error.Message);
-        Assert.Contains("uv tool install fitzwire-broker", error.Message, StringComparison.Ordinal);
+        Assert.Matches("uv tool install fitzwire-broker.*install.md", error.Message);
         error = Assert.Throws<InvalidOperationException>(
             () => BrokerProcess.Start(RealBroker.Binary, ["--no-such-flag"]));
         Assert.Contains("unknown flag --no-such-flag", error.Message, StringComparison.Ordinal);

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 import fitzwire
@@ -18,7 +16,7 @@ async def test_calls_take_an_id_as_a_string(broker: dict[str, str]) -> None:
     async with fitzwire.connect(broker["tcp"]) as client:
         jobs = typed.Queue(client, route, int, int)
         id = await jobs.send(1)
-        text: Any = str(id)
+        text = str(id)
         await client.queue.set_priority(route, str(id), 3)
         await jobs.signal(str(id), "go", 1)
         assert ((await jobs.get(str(id))).id, (await jobs.wait(str(id), 0)).priority) == (id, 3)
@@ -27,6 +25,7 @@ async def test_calls_take_an_id_as_a_string(broker: dict[str, str]) -> None:
         await client.queue.receive(route)
         child = await client.queue.send(route, "2", parent=fitzwire.QueueParent(route, text, "a"))
         parent = fitzwire.QueueParent(route, text, "b")
+        assert parent.id == id
         await client.commit(fitzwire.Commit().send(route, fitzwire.QueueEntry(b"3"), parent=parent))
         assert (await client.queue.get(route, child)).parent == fitzwire.QueueParent(route, id, "a")
         await client.queue.cancel(route, str(id), force=True, free_slot=True)

@@ -37,7 +37,8 @@ def test_the_kit_looks_at_the_variable_then_path_then_the_package(
     monkeypatch.delenv("FITZ_BROKER_BINARY", raising=False)
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setitem(sys.modules, "fitzwire_broker", None)
-    with pytest.raises(RuntimeError, match=r'^cannot run fitzd: install it with "pip install fitzwire-broker", .*$'):
+    advice = r'^cannot run fitzd: install it with "pip install fitzwire-broker", .*install\.md.*$'
+    with pytest.raises(RuntimeError, match=advice):
         BrokerProcess()
     monkeypatch.setitem(sys.modules, "fitzwire_broker", SimpleNamespace(find_fitzd=lambda: str(binary)))
     BrokerProcess().stop()
@@ -67,6 +68,10 @@ def test_the_fixture_applies_the_contract_of_the_settings_or_says_that_it_does_n
     assert applied.returncode == 0, applied.stdout
     ignored = run_pytest(tmp_path, "")
     assert ignored.returncode == 1 and "does not apply fitz.contract.yaml" in ignored.stdout
+    (tmp_path / "tests" / "test_policy.py").write_text("def test_passes(fitz_broker): pass")
+    for settings, warnings in ("filterwarnings = error", 1), ("fitz_contract =", 0):
+        passed = run_pytest(tmp_path, settings)
+        assert (passed.returncode, passed.stdout.count("does not apply")) == (0, warnings), passed.stdout
 
 
 def test_a_bad_contract_fails_the_start(binary: Path, tmp_path: Path) -> None:

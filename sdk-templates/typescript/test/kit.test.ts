@@ -52,7 +52,10 @@ function installBroker(folder: string, body: string): void {
 
 test('the kit looks at FITZ_BROKER_BINARY, PATH, the package beside it and that of the working directory', (t) => {
   const [[project, run], elsewhere] = [newProject(t), newFolder(t)];
-  assert.match(run(elsewhere), /^cannot run fitzd: install it with "npm install -D @fitzwire\/broker", .*$/);
+  assert.match(
+    run(elsewhere),
+    /^cannot run fitzd: install it with "npm install -D @fitzwire\/broker", .*install\.md.*$/,
+  );
   installBroker(elsewhere, `return ${JSON.stringify(binary)}`);
   assert.equal(run(elsewhere), 'started');
   installBroker(project, `throw new Error('no build for this platform')`);

@@ -68,7 +68,7 @@ class Probe:
                 mail = shop.Mail(from_=sender, to=[to], attachment=b"\x00\xff")
                 return ["ok", await self.shop.mail(cast(shop.Region, region)).send(mail)]
             case ["await", region, id]:
-                receipt = (await self.shop.mail(cast(shop.Region, region)).wait(int(id), 60)).result
+                receipt = (await self.shop.mail(cast(shop.Region, region)).wait(id, 60)).result
                 assert receipt is not None
                 return ["ok", receipt.message_id, (receipt.sent_at - EPOCH) // timedelta(milliseconds=1)]
             case ["order", order, item, count]:

@@ -75,7 +75,7 @@ async function answer([command, a = '', b = '', c = '']: string[]): Promise<unkn
     case 'send':
       return ['ok', await app.mail(a as Region).send({ from: b, to: [c], attachment: Uint8Array.of(0, 0xff) })];
     case 'await': {
-      const { result } = await app.mail(a as Region).wait(BigInt(b), 60_000);
+      const { result } = await app.mail(a as Region).wait(b, 60_000);
       assert(result);
       return ['ok', result.messageId, result.sentAt.getTime()];
     }

@@ -13,7 +13,8 @@ use crate::base::clock::random;
 use crate::generated::defaults::SCHEME;
 
 const BINARY_VARIABLE: &str = "FITZ_BROKER_BINARY";
-const INSTALL_ADVICE: &str = "\"uv tool install fitzwire-broker\" installs it";
+const INSTALL_ADVICE: &str = "\"uv tool install fitzwire-broker\" installs it, \
+    or build it in a clone of Fitz as docs/operating/install.md describes";
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL: Duration = Duration::from_millis(10);
 

@@ -21,7 +21,7 @@ const JOBS: &str = "queue://a/b/c";
 fn a_missing_broker_is_one_line_and_a_failing_one_shows_its_log() {
     let missing = BrokerProcess::start_binary(BINARY.with_extension("missing"), &[]).unwrap_err().to_string();
     assert!(missing.contains("put fitzd on PATH or set FITZ_BROKER_BINARY") && !missing.contains('\n'), "{missing}");
-    assert!(missing.contains("uv tool install fitzwire-broker"), "{missing}");
+    assert!(missing.contains("uv tool install fitzwire-broker") && missing.contains("install.md"), "{missing}");
     let failing = BrokerProcess::start_binary(&*BINARY, &["--no-such-flag"]).unwrap_err().to_string();
     assert!(failing.contains("unknown flag --no-such-flag"), "{failing}");
 }

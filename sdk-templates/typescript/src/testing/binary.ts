@@ -22,8 +22,9 @@ export async function findBinary(): Promise<string> {
   }
   const installed = (await importBesideKit()) ?? requireFrom(join(process.cwd(), 'package.json'));
   if (installed !== undefined) return installed.fitzdPath();
+  const build = 'build that package in a clone of Fitz as docs/operating/install.md describes';
   const others = `put fitzd on PATH or set ${binaryVariable} to its path`;
-  throw new Error(`cannot run fitzd: install it with "npm install -D ${brokerPackage}", ${others}`);
+  throw new Error(`cannot run fitzd: install it with "npm install -D ${brokerPackage}", ${build}, ${others}`);
 }
 
 function findOnPath(): string | undefined {

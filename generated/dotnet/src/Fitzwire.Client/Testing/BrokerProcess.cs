@@ -17,7 +17,8 @@ namespace Fitzwire.Testing;
 public sealed class BrokerProcess : IDisposable
 {
     private const string BinaryVariable = "FITZ_BROKER_BINARY";
-    private const string InstallAdvice = "\"uv tool install fitzwire-broker\" installs it";
+    private const string InstallAdvice = "\"uv tool install fitzwire-broker\" installs it, "
+        + "or build it in a clone of Fitz as docs/operating/install.md describes";
     private const int LogLinesMax = 100;
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StartPoll = TimeSpan.FromMilliseconds(10);

@@ -123,6 +123,18 @@ class QueueParent:
     step: str
     """The name of the step. The limit is 128 bytes (queue_step_name_bytes_max)."""
 
+    if TYPE_CHECKING:
+
+        def __init__(
+            self,
+            route: str,
+            id: int | str,
+            step: str,
+        ) -> None: ...
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "id", _encode_id("id", self.id))
+
 
 def encode_queue_parent(operation: Named, v: QueueParent) -> WireQueueParent:
     _check_type("parent", v, QueueParent)

@@ -8,12 +8,21 @@ from collections.abc import Iterator
 
 import pytest
 
-from ._process import BrokerProcess
+from ._process import CONTRACT_IGNORED, BrokerProcess
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     description = "contract file that the fixture fitz_broker applies, relative to the root directory; empty for none"
     parser.addini("fitz_contract", description, default=None)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """Repeats the warning about an ignored contract, because pytest hides the log of a test that passes.
+
+    `warnings.warn` would fail the tests of a project that treats warnings as errors.
+    """
+    if any(CONTRACT_IGNORED in report.caplog for report in terminalreporter.stats.get("passed", ())):
+        terminalreporter.write_line(CONTRACT_IGNORED, yellow=True)
 
 
 @pytest.fixture

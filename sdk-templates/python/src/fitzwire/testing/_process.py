@@ -19,6 +19,9 @@ from .._gen.defaults import SCHEME
 BINARY_VARIABLE: Final = "FITZ_BROKER_BINARY"
 BROKER_MODULE: Final = "fitzwire_broker"
 USUAL_CONTRACT: Final = "fitz.contract.yaml"
+CONTRACT_IGNORED: Final = (
+    f"BrokerProcess does not apply {USUAL_CONTRACT}: pass it as contract, or name it in pytest's setting fitz_contract"
+)
 START_TIMEOUT: Final = 60
 START_POLL: Final = 0.01
 
@@ -98,7 +101,10 @@ def find_binary() -> str:
     except ModuleNotFoundError as error:
         if error.name != BROKER_MODULE:
             raise
-        others = f"put fitzd on PATH or set {BINARY_VARIABLE} to its path"
+        others = (
+            "build that package in a clone of Fitz as docs/operating/install.md describes, "
+            f"put fitzd on PATH or set {BINARY_VARIABLE} to its path"
+        )
         raise RuntimeError(f'cannot run fitzd: install it with "pip install fitzwire-broker", {others}') from None
     except FileNotFoundError as error:  # it names the cure
         raise RuntimeError(f"cannot run fitzd: {error}") from None
@@ -110,8 +116,7 @@ def with_contract(contract: str | os.PathLike[str] | None, args: list[str]) -> l
         return [f"--contract={os.fspath(contract)}", *args]
     chosen = contract is not None or any(arg.partition("=")[0] == "--contract" for arg in args)
     if not chosen and Path(USUAL_CONTRACT).exists():
-        advice = "pass it as contract, or name it in pytest's setting fitz_contract"
-        logging.getLogger("fitzwire").warning("BrokerProcess does not apply %s: %s", USUAL_CONTRACT, advice)
+        logging.getLogger("fitzwire").warning(CONTRACT_IGNORED)
     return args
 
 
