@@ -10885,7 +10885,9 @@ var remedies = {
 var share = ({ used, limit }) => used / limit;
 function amount({ name, used, limit }) {
   const format = /_bytes_|_quota$/.test(name) ? size : count;
-  return `${format(used)} of ${format(limit)}`;
+  const [part, whole] = [format(used), format(limit)];
+  const sameUnit = part.split(" ")[1] === whole.split(" ")[1];
+  return `${sameUnit ? part.split(" ")[0] : part} of ${whole}`;
 }
 var OverviewView = class extends View {
   #traffic = new Traffic(this.panel);

@@ -474,8 +474,8 @@ type Queue struct {
 	Stalled *prometheus.GaugeVec
 	// IndexBytes is fitz_queue_index_bytes: what the indexes of all families count for queue_index_total_bytes_max.
 	IndexBytes prometheus.Gauge
-	// IndexLimitBytes is fitz_queue_index_limit_bytes: queue_index_total_bytes_max, in a cluster the least of its nodes, or
-	// 0 without a limit.
+	// IndexLimitBytes is fitz_queue_index_limit_bytes: the value of queue_index_total_bytes_max, in a cluster the least of
+	// its nodes, or 0 without a limit.
 	IndexLimitBytes prometheus.Gauge
 	// WaitingForRoom is fitz_queue_waiting_for_room: delayed jobs that wait until there is room for their next step.
 	WaitingForRoom prometheus.Gauge
@@ -556,7 +556,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
 		Stalled:                 factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_stalled", Help: "Queues with jobs that have waited for queue_stall_ms, by cause room, paused, failover, cancelled_job, lost_session, no_worker, stranded, group_paused, dead_letter, group, unique_key, concurrency, rate, group_rate, priority or backlog."}, []string{"cause"}),
 		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all families count for queue_index_total_bytes_max."}),
-		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
+		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
 		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for their next step."}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
 		UniqueTotal:             factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_unique_total", Help: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}, []string{"outcome"}),
