@@ -1,4 +1,4 @@
-package deploy
+package deploy_test
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	. "github.com/fitzwire/fitz/internal/deploy"
 )
 
 const (
@@ -298,13 +299,13 @@ func TestApplyThatDiesAtAnyRequestCanBeRepeated(t *testing.T) {
 						w.converge(full, Options{})
 					}
 					crashed = w.crash(target, at, direction)
-					listed := must(listOf(w.client, full).read(t.Context()))
+					listed := must(ListOf(w.client, full).Read(t.Context()))
 					for _, r := range w.existing() {
 						if _, ok := listed[r]; !ok {
 							t.Errorf("%v exists, and is not listed", r)
 						}
 					}
-					w.converge(target, Options{Prune: true, Wait: time.Minute, Waiting: func() { w.Advance(2 * lockTTL) }})
+					w.converge(target, Options{Prune: true, Wait: time.Minute, Waiting: func() { w.Advance(2 * LockTTL) }})
 					if len(w.existing()) != resources {
 						t.Errorf("the broker has %v", w.existing())
 					}
@@ -334,7 +335,7 @@ func TestSecondApplyWaitsForTheFirst(t *testing.T) {
 
 func TestApplyWaitsWhileAFailoverWithholdsLeases(t *testing.T) {
 	w, c := start(t), shop(t)
-	lease := must(w.client.Lease().Acquire(t.Context(), c.LockRoute(), lockTTL, nil))
+	lease := must(w.client.Lease().Acquire(t.Context(), c.LockRoute(), LockTTL, nil))
 	code := func(c wire.Code) []byte { return binary.BigEndian.AppendUint32(nil, uint32(c)) }
 	edited := w.Network().Edit(fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeLeaseAcquire, Count: 1}, func(reply []byte) []byte {
 		if !bytes.Contains(reply, code(wire.CodeLeaseHeld)) {

@@ -1,4 +1,4 @@
-package deploy
+package deploy_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	. "github.com/fitzwire/fitz/internal/deploy"
 )
 
 const alerts = "queue://shop/ops/alerts"

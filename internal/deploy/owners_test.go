@@ -1,4 +1,4 @@
-package deploy
+package deploy_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	. "github.com/fitzwire/fitz/internal/deploy"
 )
 
 var renamed = []string{"contract: shop", "contract: store"}

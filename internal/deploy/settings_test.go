@@ -1,4 +1,4 @@
-package deploy
+package deploy_test
 
 import (
 	"slices"
@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	. "github.com/fitzwire/fitz/internal/deploy"
 )
 
 // mailPolicy returns a contract that has only the policy of one queue.
@@ -49,7 +50,7 @@ func TestSettingsThatNeitherSideHasAreNotSent(t *testing.T) {
 	check(t, w.client.Queue().Configure(ctx, mail, &fitz.QueueConfigureOptions{
 		GroupRate: new(uint32(1)), GroupRatePeriod: new(time.Minute), HoldOnDead: new(true), Endings: new(ended),
 	}))
-	check(t, changes[0].request(ctx))
+	check(t, changes[0].Request(ctx))
 	info := must(w.client.Queue().Info(ctx, mail, nil))
 	if info.Policy.Rate != 1 || info.GroupRatePeriod == nil || info.HoldOnDead == nil || info.Endings == nil {
 		t.Errorf("%+v", info)

@@ -72,12 +72,8 @@ func TestOneQueueOfALargeMachineTakesMoreThanAMillionJobs(t *testing.T) {
 
 // the orders fill most of the budget, so that the flows would use up the rest long before the first one wakes.
 func TestBacklogOfFlowsFinishes(t *testing.T) {
-	flows, steps := size(2000, 1_000_000), 10
-	var args []string
-	if !*full { // no machine is that small
-		args = []string{"--limit", "queue_index_total_bytes_max=1700000"}
-	}
-	m := startMachine(t, size(512, 3072), 1, args...)
+	flows, steps := size(2000, 50_000), 10 // broker/queue has the test with a million, which needs no SDK
+	m := startMachine(t, 512, 1, "--limit", fmt.Sprint("queue_index_total_bytes_max=", 850*flows))
 	client := m.tenant(1)
 	order := func(i int) fitz.QueueEntry { return fitz.QueueEntry{Unique: fmt.Sprint("order-", i), MaxAttempts: 1} }
 	if sent := fill(t, client, orders, 500, flows, order); sent != flows {
