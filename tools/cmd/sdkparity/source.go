@@ -19,7 +19,7 @@ import (
 var (
 	// outputPackages matches the packages, besides the programs' own, that write JSON or choose exit codes.
 	outputPackages = regexp.MustCompile(
-		`^(tools/internal/.*|tools/connect/internal/cli|internal/version|broker/internal/program|conformance/(report|mutants))$`)
+		`^(tools/internal/.*|tools/connect/internal/cli|internal/(deploy|version)|broker/internal/program|conformance/(report|mutants))$`)
 	// privateJSON matches the files whose JSON is no output: a cache, and the data inside of an HTML page.
 	privateJSON  = regexp.MustCompile(`^(codegen/cmd/fitzgen/unchanged|conformance/report/page)\.go$`)
 	variableName = regexp.MustCompile(`^(FITZ_[A-Z0-9_]*[A-Z0-9])=?$`)
