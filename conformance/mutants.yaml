@@ -1071,9 +1071,9 @@
   killed_by: [A-02-REFUSED]
   edits:
   - file: broker/session/control.go
-    find: admission, why := gate.Check(s.proved(), token)
+    find: admission, why := s.checkCredential(gate, token)
     put: |-
-      admission, why := gate.Check(s.proved(), token)
+      admission, why := s.checkCredential(gate, token)
       if why != "" && fault("session.refusal-keeps-connection") {
       	return true
       }
@@ -3644,9 +3644,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      g := p.add(f, r, jobs, true)
+      g = p.add(f, r, jobs, true)
     put: |-
-      g := p.add(f, r, jobs, true); if fault("queue.batch-counts-as-one") { g.depth = 1 }
+      g = p.add(f, r, jobs, true); if fault("queue.batch-counts-as-one") { g.depth = 1 }
 
 - id: queue.wait-untold
   side: broker

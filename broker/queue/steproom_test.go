@@ -105,7 +105,7 @@ func (o *orders) drain(want int) {
 		for _, d := range reply.Deliveries {
 			idle, o.deliveries = 0, o.deliveries+1
 			o.run(d)
-			o.peak = max(o.peak, int64(o.w.Metric("fitz_queue_index_bytes")))
+			o.peak = max(o.peak, o.w.Queue().Budget.Used())
 		}
 		if o.deliveries > 20*want || idle > 3 {
 			o.w.t.Fatalf("%d of %d orders are shipped after %d deliveries: %+v", o.shipped, want, o.deliveries, o.w.status())

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -117,6 +118,12 @@ func checkOneLine(t *testing.T, want, launcher string) {
 // checkLauncher checks that arguments, signals and exit statuses pass through a launcher of the reporter.
 func checkLauncher(t *testing.T, launcher string) {
 	t.Helper()
+	// Under nohup this process ignores SIGHUP, and the stand-in would inherit that. A handler is not inherited.
+	if signal.Ignored(syscall.SIGHUP) {
+		handled := make(chan os.Signal, 1)
+		signal.Notify(handled, syscall.SIGHUP)
+		defer signal.Stop(handled)
+	}
 	for args, want := range map[string]string{"exit 0": "exit status 0", "exit 3": "exit status 3", "die": "signal: killed"} {
 		command := exec.CommandContext(t.Context(), launcher, strings.Fields(args)...)
 		if out, _ := command.Output(); command.ProcessState.String() != want || string(out) != "fitzd "+args+"\n" {
