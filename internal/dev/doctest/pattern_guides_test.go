@@ -31,7 +31,7 @@ var patternExamples = []struct {
 	{"errors", "docs/guides/errors.md", "config.invalid applied nothing; retry: never\ncancelled\n"},
 	{"flow", "docs/guides/flows.md",
 		"charged for tea,cups\nshipped label-tea, label-cups\nthe order is completed\nthe last job is blocked\n"},
-	{"job", "docs/guides/job-control.md", "1 ready, 2 blocked\nduplicate: false\nduplicate: true\ncompleted exports/42.csv\n" +
+	{"job", "docs/guides/job-order.md", "1 ready, 2 blocked\nduplicate: false\nduplicate: true\ncompleted exports/42.csv\n" +
 		"cancelled 1 delayed\nthe other customer: completed\na payment is dead\n"},
 	{"lease", leaseGuide, "writing with token 1\nwriting with token 2\nwriting with token 3\n" +
 		"stored b1 9\nfenced\nstored b2 1\nfenced\n" +
@@ -45,7 +45,7 @@ var patternExamples = []struct {
 
 // continuedGuides show further blocks of the programs in patternExamples.
 var continuedGuides = []string{
-	"docs/guides/job-status.md", "docs/guides/job-rates.md", "docs/guides/job-steering.md", "docs/guides/job-endings.md",
+	"docs/guides/job-status.md", "docs/guides/job-rates.md", "docs/guides/job-changes.md", "docs/guides/job-callbacks.md",
 	"docs/guides/flow-handlers.md", "docs/guides/testing-flows.md", observerGuide,
 }
 

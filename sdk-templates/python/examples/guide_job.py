@@ -1,4 +1,4 @@
-"""The patterns of docs/guides/job-control.md and the other guides on jobs."""
+"""The patterns of docs/guides/job-order.md and the other guides on jobs."""
 
 import asyncio
 from datetime import timedelta

@@ -1,4 +1,4 @@
-// The patterns of docs/guides/job-control.md and the other guides on jobs.
+// The patterns of docs/guides/job-order.md and the other guides on jobs.
 import { connect } from '@fitzwire/client';
 import { type QueueMessage, queue } from '@fitzwire/client/queue';
 import { stream } from '@fitzwire/client/stream';

@@ -306,7 +306,7 @@ func TestGuides(t *testing.T) {
 		t.Fatal("no bin/fitz", err)
 	}
 	for _, guide := range []string{
-		"kv", "queues", "streams", "schedules", "commits", "attachments", "stream-consumers", "job-rates", "job-steering",
+		"kv", "queues", "streams", "schedules", "commits", "attachments", "stream-consumers", "job-rates", "job-changes",
 	} {
 		s := newSite(t)
 		text, err := os.ReadFile("../../../docs/guides/" + guide + ".md")
