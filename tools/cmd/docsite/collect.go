@@ -21,6 +21,7 @@ const unsearched = "---\nsearch:\n  exclude: true\n---\n\n"
 // A collector gathers the site's files. Pages keep the paths that they have in the repository.
 type collector struct {
 	tree     fs.FS
+	names    sdkNames
 	files    map[string]string
 	problems []error
 }
@@ -28,7 +29,11 @@ type collector struct {
 // collect returns the converted pages and everything that they link to, by path in the site. A linked source file or
 // folder becomes a page, so the site needs no hosted repository.
 func collect(tree fs.FS) (map[string]string, error) {
-	c := &collector{tree: tree, files: map[string]string{}}
+	api, err := fs.ReadFile(tree, apiPage)
+	if err != nil {
+		return nil, err
+	}
+	c := &collector{tree: tree, names: readNames(string(api)), files: map[string]string{}}
 	for _, name := range []string{homePage, indexPage} {
 		if _, err := c.add(name); err != nil {
 			return nil, err
@@ -79,6 +84,7 @@ func (c *collector) page(name, text string) (string, error) {
 			parts[i].text = c.relink(name, p)
 		}
 	}
+	c.names.translate(parts)
 	return render(parts), nil
 }
 

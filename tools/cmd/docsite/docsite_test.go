@@ -13,7 +13,7 @@ import (
 var ticks = strings.NewReplacer("'", "`").Replace
 
 func treeOf(files map[string]string) fstest.MapFS {
-	tree := fstest.MapFS{homePage: {}, indexPage: {}}
+	tree := fstest.MapFS{homePage: {}, indexPage: {}, apiPage: {}}
 	for name, text := range files {
 		tree[name] = &fstest.MapFile{Data: []byte(ticks(text))}
 	}
@@ -88,7 +88,8 @@ func TestBrokenPagesFail(t *testing.T) {
 
 func TestNavigationMirrorsTheIndex(t *testing.T) {
 	nav, err := navigation(treeOf(map[string]string{
-		indexPage: "## Guides\n\n[quick\n  start](a.md), [again](a.md), ['fitz'](../b.md)", "docs/a.md": "", "docs/lost.md": "",
+		indexPage:   "[API](reference/api.md)\n## Guides\n\n[quick\n  start](a.md), [again](a.md), ['fitz'](../b.md)",
+		"docs/a.md": "", "docs/lost.md": "",
 	}))
 	if !strings.HasSuffix(nav, "- \"Guides\":\n  - \"Quick start\": \"docs/a.md\"\n  - \"fitz\": \"b.md\"\n") {
 		t.Error(nav)
@@ -114,12 +115,64 @@ func TestResourcesOfOtherHostsFail(t *testing.T) {
 	}
 }
 
+func TestProseGetsTheNamesOfEveryLanguage(t *testing.T) {
+	names := readNames(ticks(`## Options
+| 'Wait' | 'waitMs' | 'wait' | 'wait' | 'Wait' | duration |
+| 'Only' | 'only' | – | 'only' | 'Only' | boolean |
+## Methods
+| 'Send' | 'send' | 'send' | 'send' | 'Send' | route |
+| 'Send' | 'send' | 'send' | 'send' | 'Client.SendAsync', 'Client.Other' | route |
+| 'Wait' | 'wait' | 'wait' | 'wait' | 'WaitAsync' | id |
+`))
+	for prose, want := range map[string]string{
+		"'Send'":              `<code data-names="Send send send send SendAsync">Send</code>`,
+		"'Wait'":              `<code data-names="Wait wait wait wait WaitAsync">Wait</code>`,
+		"the option 'Wait'":   `the option <code data-names="Wait waitMs wait wait Wait">Wait</code>`,
+		"'Only'":              `<code data-names="Only only Only only Only">Only</code>`,
+		"'a'Send'b', 'Other'": "'a'Send'b', 'Other'",
+		"## 'Send'":           "## 'Send'",
+		"'''\n'Send'\n'''":    "'''\n'Send'\n'''",
+	} {
+		parts, err := parse(ticks(prose) + "\n" + namesNote + "api.md)")
+		if err != nil {
+			t.Fatal(err)
+		}
+		names.translate(parts[:1])
+		if parts[0].text != ticks(prose) {
+			t.Errorf("%q became %q on a page without the note", prose, parts[0].text)
+		}
+		names.translate(parts)
+		if parts[0].text != ticks(want) {
+			t.Errorf("%q became %q, want %q", prose, parts[0].text, want)
+		}
+	}
+}
+
+func TestFormerPathsRedirect(t *testing.T) {
+	files := map[string]string{"docs/a/new.md": "# New"}
+	if err := addRedirects(files, "# comment\n\ndocs/old.md docs/a/new.md\n"); err != nil {
+		t.Fatal(err)
+	}
+	if page := files["docs/old.html"]; !strings.Contains(page, `href="../docs/a/new.html"`) {
+		t.Errorf("the former path has %q", page)
+	}
+	for _, line := range []string{"docs/old.md", "docs/old.md docs/gone.md", "docs/a/new.md docs/a/new.md"} {
+		if addRedirects(files, line) == nil {
+			t.Errorf("%q is accepted", line)
+		}
+	}
+}
+
 func TestManualConverts(t *testing.T) {
 	tree := os.DirFS("../../..")
 	files, filesErr := collect(tree)
 	_, navErr := navigation(tree)
-	if err := errors.Join(filesErr, navErr); err != nil {
+	if err := errors.Join(filesErr, navErr, addRedirects(files, movedPages)); err != nil {
 		t.Fatal(err)
+	}
+	const keepDead = `<code data-names="KeepDead keepDeadMs keep_dead keep_dead KeepDead">`
+	if !strings.Contains(files["docs/guides/job-order.md"], keepDead) {
+		t.Errorf("the guide on a queue's policy lacks %s", keepDead)
 	}
 	for _, guide := range []string{"quickstart", "kv", "streams", "schedules"} {
 		for _, label := range labels {

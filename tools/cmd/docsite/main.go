@@ -26,6 +26,10 @@ var (
 	configuration string
 	//go:embed site.css
 	styles string
+	//go:embed site.js
+	script string
+	//go:embed moved.txt
+	movedPages string
 	//go:embed requirements.txt
 	requirements []byte
 )
@@ -65,10 +69,10 @@ func stage() error {
 	tree := os.DirFS(".")
 	files, filesErr := collect(tree)
 	nav, navErr := navigation(tree)
-	if err := errors.Join(filesErr, navErr, os.RemoveAll(workFolder)); err != nil {
+	if err := errors.Join(filesErr, navErr, addRedirects(files, movedPages), os.RemoveAll(workFolder)); err != nil {
 		return err
 	}
-	files["site.css"] = styles
+	files["site.css"], files["site.js"] = styles, script
 	for name, content := range files {
 		target := filepath.Join(workFolder, "pages", name)
 		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {

@@ -4,6 +4,7 @@ docs_dir: pages
 site_dir: site
 use_directory_urls: false # keeps the relative paths of raw HTML valid
 extra_css: [site.css]
+extra_javascript: [site.js]
 extra:
   generator: false
 theme:
