@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	lawsPage  = "docs/development/architectural-laws.md"
+	lawsPage  = "docs/development/architecture.md"
 	specIndex = "spec/fitz.yaml"
 )
 

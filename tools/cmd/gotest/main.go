@@ -18,7 +18,7 @@
 // With -reuse, a suite leaves out each package that has passed with the same inputs, and says so. With -times it runs
 // them all.
 //
-// docs/development/testing-contract.md describes the tiers.
+// docs/development/test-suites.md describes the tiers.
 package main
 
 import (
