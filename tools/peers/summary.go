@@ -150,7 +150,16 @@ func (table domainTable) Losses() (losses []loss) {
 	return losses
 }
 
-// hiddenLosses names the rows that lose to a peer, and that the page omits or does not explain.
+// Losses explains the slower rows of all the page's tables.
+func (rep *report) Losses() []loss {
+	var rows domainTable
+	for _, key := range []string{"lease", "messaging", "kv", "queue", "stream", "attachment", "cluster"} {
+		rows = append(rows, rep.Domain(key)...)
+	}
+	return rows.Losses()
+}
+
+// hiddenLosses names the rows that lose to a peer, and that the page omits or the report does not explain.
 func (rep *report) hiddenLosses() (names []string) {
 	for _, r := range rep.Measured() {
 		if r.Behind() && !r.baseline() && (r.Title() == "" || notes()[r.Name].Behind == "") {
