@@ -80,13 +80,13 @@ tasks:
       - tools/tasks/up.sh --cluster .task/cluster {{.CLI_ARGS}}
 
   gen:
-    desc: Regenerate generated/ from spec/ and the example shop's code from its contract, and bundle the live page
+    desc: Regenerate generated/ from spec/ and the example shop's code from its contract, and bundle the console
     cmds:
       - go run ./codegen/cmd/fitzgen gen {{.CLI_ARGS}}
       - go run ./tools/cmd/fitz-release version --write
       - '{{.SHOP_CONTRACT}}'
       - task: page:npm
-        vars: {SCRIPT: gen, WHAT: the script of the live page}
+        vars: {SCRIPT: gen, WHAT: the script of the console}
 
   gen:notices:
     desc: Write THIRD_PARTY_NOTICES.md from the modules in use

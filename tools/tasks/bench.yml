@@ -65,8 +65,8 @@ tasks:
       - go run ./tools/cmd/sdktest --bench {{index .MATCH 0}}
 
   page:trace:
-    desc: Benchmark the live page in Chromium with 10,000 rows and 100 changes per second
+    desc: Benchmark the console in Chromium with 10,000 rows and 100 changes per second
     deps: [build:demo]
     cmds:
       - task: page:npm
-        vars: {SCRIPT: trace, WHAT: the trace of the live page, NEEDS: chromium}
+        vars: {SCRIPT: trace, WHAT: the trace of the console, NEEDS: chromium}

@@ -45,10 +45,10 @@ tasks:
       - cd sdk-templates/go/adapters && go vet ./... && ../../../.task/bin/staticcheck ./...
 
   check:page:
-    desc: Type-check and lint the live page
+    desc: Type-check and lint the console
     cmds:
       - task: page:npm
-        vars: {SCRIPT: pretest, WHAT: lint of the live page}
+        vars: {SCRIPT: pretest, WHAT: lint of the console}
 
   check:sdks:
     desc: Build and lint each SDK whose toolchain is installed; select with -- python rust
@@ -106,12 +106,12 @@ tasks:
       - go run ./codegen/cmd/fitzgen breaking
 
   check:drift:
-    desc: Check that generated/, the example shop's generated code and the live page bundle are up to date
+    desc: Check that generated/, the example shop's generated code and the console bundle are up to date
     cmds:
       - task: check:drift:generated
       - '{{.SHOP_CONTRACT}} --check'
       - task: page:npm
-        vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
+        vars: {SCRIPT: drift, WHAT: drift of the script of the console}
 
   check:drift:generated:
     desc: Check that generated/ is up to date

@@ -377,11 +377,11 @@ tasks:
       - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/dev/doctest
 
   page:test:
-    desc: Type-check and lint the live page, and test it in headless Chromium
+    desc: Type-check and lint the console, and test it in headless Chromium
     deps: [build:demo]
     cmds:
       - task: page:npm
-        vars: {SCRIPT: test, WHAT: the tests of the live page, NEEDS: chromium}
+        vars: {SCRIPT: test, WHAT: the tests of the console, NEEDS: chromium}
 
   test:programs:
     desc: Run the tests that test:unit omits because they start whole programs or are skipped with -short

@@ -113,7 +113,7 @@ export class Connection {
     if (this.#family !== undefined) return this.#family;
     for (let waited = 0; this.client === undefined; waited += sessionPollMs) {
       if (this.#blocked || waited >= requestTimeoutMs) {
-        throw new Error('the client token has no session, so its family is unknown; choose a family');
+        throw new Error('the client token has no session, so its tenant is unknown; choose a tenant');
       }
       await pause(sessionPollMs, signal);
     }

@@ -21,6 +21,6 @@ export function showRole(access: Access | undefined): void {
   const line = find('#role');
   line.hidden = access?.role === undefined;
   if (access?.role === undefined) return;
-  const where = access.family ? ` in family ${access.family}` : '';
+  const where = access.family ? ` in tenant ${access.family}` : '';
   setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
 }

@@ -7152,7 +7152,7 @@ function showRole(access) {
   const line = find2("#role");
   line.hidden = access?.role === void 0;
   if (access?.role === void 0) return;
-  const where = access.family ? ` in family ${access.family}` : "";
+  const where = access.family ? ` in tenant ${access.family}` : "";
   setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
 }
 
@@ -7260,7 +7260,7 @@ var Connection = class {
     if (this.#family !== void 0) return this.#family;
     for (let waited = 0; this.client === void 0; waited += sessionPollMs) {
       if (this.#blocked || waited >= requestTimeoutMs2) {
-        throw new Error("the client token has no session, so its family is unknown; choose a family");
+        throw new Error("the client token has no session, so its tenant is unknown; choose a tenant");
       }
       await pause(sessionPollMs, signal);
     }
@@ -8157,7 +8157,7 @@ function holdsOf({ holds: holds2 }) {
   return kinds2.flatMap((kind) => holds2[kind] > 0 ? [counted(holds2[kind], nouns[kind])] : []).join(", ") || "\u2013";
 }
 function nameOf({ service, owners, identity, listener, id }) {
-  if (listener === "admin") return "live page";
+  if (listener === "admin") return "console";
   return service || owners.join(", ") || identity || `client ${id.slice(0, 6)}`;
 }
 function sdkOf({ sdk, sdk_version }) {
@@ -8187,7 +8187,7 @@ var columns = [
   { ...textColumn("sdk", "SDK", "1fr", ({ session }) => sdkOf(session)), minor: true },
   { ...textColumn("identity", "Identity", "0.7fr", ({ session }) => session.identity || "anonymous"), minor: true },
   textColumn("address", "Address", "0.9fr", ({ session }) => session.address),
-  { ...numberColumn("tenant", "Family", ({ session }) => session.family), width: "3.2rem", minor: true },
+  { ...numberColumn("tenant", "Tenant", ({ session }) => session.family), width: "3.2rem", minor: true },
   {
     ...numberColumn("since", "Age", ({ session }) => session.age_seconds, duration),
     width: "3.4rem",
@@ -8638,7 +8638,7 @@ var ConnectorsView = class extends View {
     this.figure("Known lag", count(sum3((row) => Math.max(lagOf(row), 0))));
     this.figure("Dead-lettered", count(dead), dead > 0);
     this.#table.reset(rows);
-    this.#table.empty = 'This family has no connectors. "fitz-connect apply" creates one.';
+    this.#table.empty = 'This tenant has no connectors. "fitz-connect apply" creates one.';
   }
   #openJobs({ name, role, queue: queue2, dead }) {
     const route = dead > 0 && role === "source" ? `queue://fitz-connect/dead/${name}` : queue2;
@@ -8680,7 +8680,7 @@ var consumers = {
   parameter: "selector",
   grammar: queueRoutes,
   everyMs: 1e3,
-  empty: "This family has no stream consumers here.",
+  empty: "This tenant has no stream consumers here.",
   route: ({ queue: queue2 }) => queue2,
   columns: [
     {
@@ -9071,8 +9071,8 @@ var FlowActions = class {
   #retry(shown) {
     const { family, flow: flow2, chosen } = shown;
     const verb = `Retry the flow of job ${chosen.id}`;
-    const resumed = flow2.cancelled_causes > 0 ? "Jobs that need a cancelled job stay dead" : "Jobs that died as a result wait again";
-    const text = `This retries the ${counted(flow2.dead_causes, "dead letter")} that broke it. ${resumed}, and finished steps stay.`;
+    const resumed = flow2.cancelled_causes > 0 ? "Jobs that need a cancelled job stay dead" : "Jobs that failed because of them wait again";
+    const text = `This retries the ${counted(flow2.dead_causes, "dead letter")} that made it fail. ${resumed}, and finished steps stay.`;
     return this.#change(shown, { verb, text }, async () => {
       const query = { family, route: chosen.route, id: chosen.id };
       return report(retry, "", await this.#connection.change(queueFlowRetryPath, query));
@@ -9100,10 +9100,10 @@ var FlowActions = class {
     });
   }
   async #change({ family, chosen }, question, make) {
-    const text = `${printable2(chosen.route)}, family ${printable2(family)}. ${question.text}`;
+    const text = `${printable2(chosen.route)}, tenant ${printable2(family)}. ${question.text}`;
     if (!await confirm2({ ...question, title: `${question.verb}?`, text, destroys: false })) return;
     try {
-      toast(`Family ${printable2(family)}: ${await make()}`);
+      toast(`Tenant ${printable2(family)}: ${await make()}`);
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }
@@ -9483,7 +9483,7 @@ var FlowView = class extends View {
       return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
     });
     if (total > lines.length) lines.push(element("p", { class: "note" }, `and ${count(total - lines.length)} more`));
-    const title = element("h3", {}, `${counted(total, "job")} broke this flow`);
+    const title = element("h3", {}, `${counted(total, "job")} made this flow fail`);
     return [element("div", { class: "fields" }, title, this.#actions.retryButton()), ...lines];
   }
   #detail(shown) {
@@ -9941,7 +9941,7 @@ var queues = {
   parameter: "selector",
   grammar: queueRoutes,
   everyMs: 1e3,
-  empty: "This family has no queues here.",
+  empty: "This tenant has no queues here.",
   route: ({ route }) => route,
   columns: [
     {
@@ -10292,14 +10292,14 @@ var JobsView = class extends ContentView {
     const [route, signal] = [this.get("route"), new AbortController().signal];
     try {
       const family = await this.family(signal);
-      const text = `${printable2(route)}, family ${printable2(family)}. ${effect}`;
+      const text = `${printable2(route)}, tenant ${printable2(family)}. ${effect}`;
       const question = { title: `${verb}?`, text, verb, destroys, field };
       if (!await confirm2(question)) return;
       const duration_ms = time.value.trim() && parseDuration("Duration", time.value.trim());
       const [path, parameters] = request(change, { ...query, duration_ms });
       const changed2 = await this.connection.change(path, { ...parameters, family, route });
       if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(`Family ${printable2(family)}: ${report(change, what, changed2)}`);
+      toast(`Tenant ${printable2(family)}: ${report(change, what, changed2)}`);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }
@@ -10366,7 +10366,7 @@ var keyspaces = {
   grammar: kvRoutes,
   everyMs: 15e3,
   // the broker reads every key to count them
-  empty: "This family has no keys here.",
+  empty: "This tenant has no keys here.",
   route: ({ route }) => route,
   columns: [
     { ...barColumn("share", "Keys", keys2), width: "1fr" },
@@ -10896,7 +10896,7 @@ var OverviewView = class extends View {
     label: "The limits that are closest to full.",
     columns: [
       { name: "limit", title: "Limit", width: "1.45fr", lead: true, value: ({ name }) => name },
-      { name: "scope", title: "Of", width: "3.9rem", value: ({ family }) => family ? `family ${family}` : "broker" },
+      { name: "scope", title: "Of", width: "3.9rem", value: ({ family }) => family ? `tenant ${family}` : "broker" },
       { name: "amount", title: "Used", width: "1fr", numeric: true, value: amount },
       {
         name: "full",
@@ -11079,7 +11079,7 @@ var schedules = {
   parameter: "selector",
   grammar: scheduleRoutes,
   everyMs: 1e3,
-  empty: "This family has no schedules here.",
+  empty: "This tenant has no schedules here.",
   route: ({ route }) => route,
   columns: [
     { ...codeColumn("cron", "Cron", ({ cron }) => printable2(cron)), width: "0.6fr", lead: false },
@@ -11113,7 +11113,7 @@ var streams = {
   parameter: "selector",
   grammar: streamRoutes,
   everyMs: 1e3,
-  empty: "This family has no streams here.",
+  empty: "This tenant has no streams here.",
   route: ({ route }) => route,
   columns: [
     trendColumn("Growth"),

@@ -483,7 +483,7 @@ test('the page says what a named admin token may do, and offers no more', async 
   await press(page, 'Lock');
   await page.locator('#role').waitFor({ state: 'hidden' });
   await unlock(page, operator);
-  await eventually(text(page, '#role'), 'bob (operator) may read bodies and make changes in family 1');
+  await eventually(text(page, '#role'), 'bob (operator) may read bodies and make changes in tenant 1');
   await page.locator('#queues').waitFor();
   await page.locator('#queues-tab').press('Home');
   assert.ok((await page.locator('#overview-tab').isHidden()) && (await page.locator('#queues').isVisible()));

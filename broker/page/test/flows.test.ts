@@ -83,7 +83,7 @@ test('a finished job leads to its diamond, which shows each job once and a cance
   await eventually(() => page.locator('.flow-job b').allTextContents(), ['Job 4', 'Job 2', 'Job 3', 'Job 1']);
   assert.equal(await page.locator('path.after').count(), 4);
   await queue(client).cancel(mail, 2n);
-  await eventually(text(page, '.breakage'), /^1 job broke this flow\s+cancelled job 2 in .* cannot be retried/);
+  await eventually(text(page, '.breakage'), /^1 job made this flow fail\s+cancelled job 2 in .* cannot be retried/);
 });
 
 test('a flow shows the failure of a step, and the signals of which it waits for one', async (t) => {

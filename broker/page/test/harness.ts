@@ -88,7 +88,7 @@ export class World {
     });
     this.#ends.push(async () => demo.kill('SIGTERM') && once(demo, 'exit'));
     const output = await this.#read(demo, demo.stdout, /^Ctrl-C/);
-    this.#addresses.admin = /live page +http:..(\S+)\//.exec(output)?.[1] ?? '';
+    this.#addresses.admin = /console +http:..(\S+)\//.exec(output)?.[1] ?? '';
     return /admin token (\S+)/.exec(output)?.[1] ?? '';
   }
 

@@ -179,6 +179,6 @@ func (s *stack) announceLeader(name string) {
 func (s *stack) describeCluster() {
 	fmt.Fprintf(s.out, "\nA cluster of three nodes runs, and clients can use any of them. Its data stays in %s.\n", s.clusterDir)
 	for _, b := range s.brokers {
-		fmt.Fprintf(s.out, "  %s  process %d  fitz://%s  ws://%s/ws  live page http://%s/\n", b.title, b.pid(), b.at.TCP, b.at.HTTP, b.at.Admin)
+		fmt.Fprintf(s.out, "  %s  process %d  fitz://%s  ws://%s/ws  console http://%s/\n", b.title, b.pid(), b.at.TCP, b.at.HTTP, b.at.Admin)
 	}
 }

@@ -363,7 +363,7 @@ func (s *stack) describe() {
 	if s.clusterDir == "" {
 		fmt.Fprintf(s.out, `
 The broker runs. Its data stays in ./fitz-data, unless you have named another place.
-  live page  http://%s/
+  console    http://%s/
   TCP        fitz://%s
   WebSocket  ws://%s/ws
   HTTP API   http://%[3]s/v1/openapi.json
@@ -380,7 +380,7 @@ A shop uses all seven domains (docs/guides/example-shop.md), and a fleet shares 
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())
 	}
 	fmt.Fprintf(s.out, `
-One job fails into the dead letters. Open the live page to read why, and retry it.
+One job fails into the dead letters. Open the console to read why, and retry it.
 A flow in queue://demo/flow/orders waits there for your approval. Or try in another terminal:
   export FITZ_URL=%[1]s FITZ_ADMIN_URL=http://%[5]s%[6]s
   %[2]s queue send queue://shop/orders/tea '{"quantity":100}'   # an order; the tab Notices reports its sale

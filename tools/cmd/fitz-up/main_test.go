@@ -177,10 +177,10 @@ func (s *session) awaitSale(address, admin string) {
 func TestUp(t *testing.T) {
 	t.Parallel()
 	s := startUp(t)
-	admin := s.find(`live page +(http://\S+)/`)
+	admin := s.find(`console +(http://\S+)/`)
 	page, err := http.Get(admin)
 	if err != nil || page.Body.Close() != nil || !strings.HasPrefix(page.Header.Get("Content-Type"), "text/html") {
-		t.Fatalf("the live page: %v, %v", page, err)
+		t.Fatalf("the console: %v, %v", page, err)
 	}
 	address := s.find(`TCP +(fitz://\S+)`)
 	worker := s.find(`^  ada +process (\d+)$`)

@@ -57,7 +57,7 @@ func (s *stack) tokenLine() string {
 	if s.adminToken == "" {
 		return ""
 	}
-	return "  admin token " + s.adminToken + "   (unlocks bodies and changes on the live page)\n"
+	return "  admin token " + s.adminToken + "   (unlocks bodies and changes in the console)\n"
 }
 
 func (s *stack) tokenExport() string {

@@ -31,7 +31,7 @@ export function holdsOf({ holds }: Session): string {
 
 /** Returns the most telling name that a session has. */
 export function nameOf({ service, owners, identity, listener, id }: Session): string {
-  if (listener === 'admin') return 'live page';
+  if (listener === 'admin') return 'console';
   return service || owners.join(', ') || identity || `client ${id.slice(0, 6)}`;
 }
 
@@ -72,7 +72,7 @@ const columns: Column<Client>[] = [
   { ...textColumn('sdk', 'SDK', '1fr', ({ session }) => sdkOf(session)), minor: true },
   { ...textColumn('identity', 'Identity', '0.7fr', ({ session }) => session.identity || 'anonymous'), minor: true },
   textColumn('address', 'Address', '0.9fr', ({ session }) => session.address),
-  { ...numberColumn<Client>('tenant', 'Family', ({ session }) => session.family), width: '3.2rem', minor: true },
+  { ...numberColumn<Client>('tenant', 'Tenant', ({ session }) => session.family), width: '3.2rem', minor: true },
   {
     ...numberColumn<Client>('since', 'Age', ({ session }) => session.age_seconds, duration),
     width: '3.4rem',

@@ -120,7 +120,7 @@ export class ConnectorsView extends View {
     this.figure('Known lag', count(sum((row) => Math.max(lagOf(row), 0))));
     this.figure('Dead-lettered', count(dead), dead > 0);
     this.#table.reset(rows);
-    this.#table.empty = 'This family has no connectors. "fitz-connect apply" creates one.';
+    this.#table.empty = 'This tenant has no connectors. "fitz-connect apply" creates one.';
   }
 
   #openJobs({ name, role, queue, dead }: Connector): void {

@@ -51,7 +51,7 @@ export const consumers: Listing<Consumer, Trending> = {
   parameter: 'selector',
   grammar: queueRoutes,
   everyMs: 1000,
-  empty: 'This family has no stream consumers here.',
+  empty: 'This tenant has no stream consumers here.',
   route: ({ queue }) => queue,
   columns: [
     {

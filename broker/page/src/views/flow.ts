@@ -102,7 +102,7 @@ export class FlowView extends View {
         return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), why && `: ${why}`);
       });
     if (total > lines.length) lines.push(element('p', { class: 'note' }, `and ${count(total - lines.length)} more`));
-    const title = element('h3', {}, `${counted(total, 'job')} broke this flow`);
+    const title = element('h3', {}, `${counted(total, 'job')} made this flow fail`);
     return [element('div', { class: 'fields' }, title, this.#actions.retryButton()), ...lines];
   }
 

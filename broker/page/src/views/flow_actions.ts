@@ -46,8 +46,10 @@ export class FlowActions {
     const { family, flow, chosen } = shown;
     const verb = `Retry the flow of job ${chosen.id}`;
     const resumed =
-      flow.cancelled_causes > 0 ? 'Jobs that need a cancelled job stay dead' : 'Jobs that died as a result wait again';
-    const text = `This retries the ${counted(flow.dead_causes, 'dead letter')} that broke it. ${resumed}, and finished steps stay.`;
+      flow.cancelled_causes > 0
+        ? 'Jobs that need a cancelled job stay dead'
+        : 'Jobs that failed because of them wait again';
+    const text = `This retries the ${counted(flow.dead_causes, 'dead letter')} that made it fail. ${resumed}, and finished steps stay.`;
     return this.#change(shown, { verb, text }, async () => {
       const query = { family, route: chosen.route, id: chosen.id };
       return report(retry, '', await this.#connection.change(admin.queueFlowRetryPath, query));
@@ -81,10 +83,10 @@ export class FlowActions {
     question: Pick<Question, 'verb' | 'text' | 'field'>,
     make: () => Promise<string>,
   ): Promise<void> {
-    const text = `${printable(chosen.route)}, family ${printable(family)}. ${question.text}`;
+    const text = `${printable(chosen.route)}, tenant ${printable(family)}. ${question.text}`;
     if (!(await confirm({ ...question, title: `${question.verb}?`, text, destroys: false }))) return;
     try {
-      toast(`Family ${printable(family)}: ${await make()}`);
+      toast(`Tenant ${printable(family)}: ${await make()}`);
     } catch (error) {
       toast(`${question.verb} failed: ${explain(error)}.`, true);
     }

@@ -359,14 +359,14 @@ export class JobsView extends ContentView<Job> {
     const [route, signal] = [this.get('route'), new AbortController().signal];
     try {
       const family = await this.family(signal);
-      const text = `${printable(route)}, family ${printable(family)}. ${effect}`;
+      const text = `${printable(route)}, tenant ${printable(family)}. ${effect}`;
       const question: Question = { title: `${verb}?`, text, verb, destroys, field };
       if (!(await confirm(question))) return;
       const duration_ms = time.value.trim() && parseDuration('Duration', time.value.trim());
       const [path, parameters] = changes.request(change, { ...query, duration_ms });
       const changed = await this.connection.change(path, { ...parameters, family, route });
       if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(`Family ${printable(family)}: ${changes.report(change, what, changed)}`);
+      toast(`Tenant ${printable(family)}: ${changes.report(change, what, changed)}`);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }

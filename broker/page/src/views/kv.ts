@@ -16,7 +16,7 @@ export const keyspaces: Listing<Keyspace> = {
   parameter: 'selector',
   grammar: kvRoutes,
   everyMs: 15_000, // the broker reads every key to count them
-  empty: 'This family has no keys here.',
+  empty: 'This tenant has no keys here.',
   route: ({ route }) => route,
   columns: [
     { ...barColumn('share', 'Keys', keys), width: '1fr' },

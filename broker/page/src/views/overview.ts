@@ -44,7 +44,7 @@ export class OverviewView extends View {
     label: 'The limits that are closest to full.',
     columns: [
       { name: 'limit', title: 'Limit', width: '1.45fr', lead: true, value: ({ name }) => name },
-      { name: 'scope', title: 'Of', width: '3.9rem', value: ({ family }) => (family ? `family ${family}` : 'broker') },
+      { name: 'scope', title: 'Of', width: '3.9rem', value: ({ family }) => (family ? `tenant ${family}` : 'broker') },
       { name: 'amount', title: 'Used', width: '1fr', numeric: true, value: amount },
       {
         name: 'full',

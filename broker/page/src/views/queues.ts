@@ -41,7 +41,7 @@ export const queues: Listing<Queue, Flow & Trending> = {
   parameter: 'selector',
   grammar: queueRoutes,
   everyMs: 1000,
-  empty: 'This family has no queues here.',
+  empty: 'This tenant has no queues here.',
   route: ({ route }) => route,
   columns: [
     {

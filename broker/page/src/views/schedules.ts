@@ -35,7 +35,7 @@ export const schedules: Listing<Schedule> = {
   parameter: 'selector',
   grammar: scheduleRoutes,
   everyMs: 1000,
-  empty: 'This family has no schedules here.',
+  empty: 'This tenant has no schedules here.',
   route: ({ route }) => route,
   columns: [
     { ...codeColumn<Schedule>('cron', 'Cron', ({ cron }) => printable(cron)), width: '0.6fr', lead: false },

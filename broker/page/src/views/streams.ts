@@ -18,7 +18,7 @@ export const streams: Listing<Stream, Trending> = {
   parameter: 'selector',
   grammar: streamRoutes,
   everyMs: 1000,
-  empty: 'This family has no streams here.',
+  empty: 'This tenant has no streams here.',
   route: ({ route }) => route,
   columns: [
     trendColumn('Growth'),

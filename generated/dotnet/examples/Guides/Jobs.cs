@@ -5,7 +5,7 @@ using Fitzwire;
 
 namespace Guides;
 
-/// <summary>The patterns of docs/guides/job-control.md and the other guides on jobs.</summary>
+/// <summary>The patterns of docs/guides/job-order.md and the other guides on jobs.</summary>
 internal static class Jobs
 {
     public static async Task RunAsync(FitzClient client)
