@@ -1691,7 +1691,7 @@ bounds:
      beyond: "the secret or trust anchor is read again",
      because: "The store does not announce changes."}
   queue_metrics_series_max:
-    {default: 1000, least: 0, unit: "queues with series of their own", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
+    {default: 1000, least: 0, unit: "series of selected queues", scope: "scrape of the metrics", chosen_by: peer, operator_may_change: true, reaction: drop,
      beyond: "further queues count only in the totals",
      because: "Clients choose the routes, and every series costs the monitoring system memory."}
   stream_consumer_metrics_series_max:

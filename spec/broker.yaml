@@ -61,7 +61,7 @@ settings:
   cluster_nodes:      {type: text_map, flag: cluster-nodes, env: FITZ_CLUSTER_NODES, doc: "The three or five nodes of a cluster, each as NAME=HOST:PORT at which the other nodes reach it."}
   cluster_node:       {type: text, flag: node, env: FITZ_NODE, doc: "This node's name in cluster_nodes."}
   cluster_listen:     {type: text, flag: cluster-listen, env: FITZ_CLUSTER_LISTEN, doc: "HOST:PORT to listen at for other nodes. Without it, this node's address in cluster_nodes."}
-  cluster_bootstrap:  {type: bool, default: false, flag: cluster-bootstrap, env: FITZ_CLUSTER_BOOTSTRAP, doc: "Found the cluster without fitzd cluster init, once every node in cluster_nodes reports an empty directory."}
+  cluster_bootstrap:  {type: bool, default: false, flag: cluster-bootstrap, env: FITZ_CLUSTER_BOOTSTRAP, doc: "Create the cluster without fitzd cluster init, once every node in cluster_nodes reports an empty directory."}
   cluster_tls_ca:     {type: path, flag: cluster-tls-ca, env: FITZ_CLUSTER_TLS_CA, doc: "CA certificate in PEM that signs the certificates of all nodes. Reloaded when it changes."}
   cluster_tls_cert:   {type: path, flag: cluster-tls-cert, env: FITZ_CLUSTER_TLS_CERT, doc: "This node's certificate in PEM, issued for its name. Reloaded when it changes."}
   cluster_tls_key:    {type: path, flag: cluster-tls-key, env: FITZ_CLUSTER_TLS_KEY, doc: "Private key of this node's certificate as PEM."}

@@ -54,13 +54,13 @@ type salvageCommand struct {
 }
 
 type clusterCommand struct {
-	Init  initCommand  `cmd:"" help:"Found a cluster in a data directory that is empty, restored or a single broker's. Run it once, for one node."`
+	Init  initCommand  `cmd:"" help:"Create a cluster in a data directory that is empty, restored or a single broker's. Run it once, for one node."`
 	Certs certsCommand `cmd:"" help:"Issue a certificate for each named node, for mutual TLS between nodes. A CA is created if the directory has none."`
 }
 
 type initCommand struct {
 	Dir     string `arg:"" type:"file" completes:"files" help:"The data directory, which must not be in use."`
-	Recover bool   `help:"Found a new cluster from a surviving node's directory after the majority is lost for good. Acknowledged writes may be missing."`
+	Recover bool   `help:"Create a new cluster from a surviving node's directory after the majority is lost for good. Acknowledged writes may be missing."`
 }
 
 type certsCommand struct {

@@ -29,7 +29,7 @@ type devCommand struct{}
 
 // Help is the long help text.
 func (*devCommand) Help() string {
-	return `The console and the admin commands of fitz need no token, and the HTTP API is on. Browsers and Node's fetch reject
+	return `The console and the admin commands of fitz need no token, and the HTTP API is on. Firefox and Node's fetch reject
 port 4190, so it is also served at 4180, unless --http names a port that they accept. Pages on localhost may connect,
 and other web pages may not; --websocket-origin adds one.
 

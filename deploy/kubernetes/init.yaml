@@ -1,4 +1,4 @@
-# Founds the cluster of fitz.yaml in the volume of its first pod. Apply it once, before fitz.yaml, and then delete the
+# Creates the cluster of fitz.yaml in the volume of its first pod. Apply it once, before fitz.yaml, and then delete the
 # job, but not the claim. Never make it an init container: a pod that had lost its volume would found a second cluster.
 apiVersion: v1
 kind: PersistentVolumeClaim

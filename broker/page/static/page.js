@@ -1543,7 +1543,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x66ecfb3aae38b681n;
+var specFingerprint = 0x7ef0af9c976dcdc4n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -1023,8 +1023,8 @@ const (
 	// VaultRefreshMs: ms, per source in the secret store. An operator may change it. Beyond it: the secret or trust anchor
 	// is read again.
 	VaultRefreshMs = 60000
-	// QueueMetricsSeriesMax: queues with series of their own, per scrape of the metrics. An operator may change it. Beyond
-	// it: further queues count only in the totals.
+	// QueueMetricsSeriesMax: series of selected queues, per scrape of the metrics. An operator may change it. Beyond it:
+	// further queues count only in the totals.
 	QueueMetricsSeriesMax = 1000
 	// StreamConsumerMetricsSeriesMax: consumers with a series of their own, per scrape of the metrics. An operator may
 	// change it. Beyond it: each family exports an equal share, the largest lags first.
@@ -1503,7 +1503,7 @@ var All = []Bound{
 	{Name: "vault_issuers_max", Default: VaultIssuersMax, Unit: "issuers", Scope: "PKI mount of the secret store", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the list is rejected, and the previous trust anchors stay in service", Because: "Each costs a request in every round."},
 	{Name: "vault_request_ms", Default: VaultRequestMs, Least: 100, Unit: "ms", Scope: "request to the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "the request is cancelled and retried with exponential backoff", Because: "A store that hangs must not stop the renewals."},
 	{Name: "vault_refresh_ms", Default: VaultRefreshMs, Least: 1000, Unit: "ms", Scope: "source in the secret store", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the secret or trust anchor is read again", Because: "The store does not announce changes."},
-	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "queues with series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
+	{Name: "queue_metrics_series_max", Default: QueueMetricsSeriesMax, Unit: "series of selected queues", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "further queues count only in the totals", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "stream_consumer_metrics_series_max", Default: StreamConsumerMetricsSeriesMax, Unit: "consumers with a series of their own", Scope: "scrape of the metrics", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionDrop, Beyond: "each family exports an equal share, the largest lags first", Because: "Clients choose the routes, and every series costs the monitoring system memory."},
 	{Name: "admin_page_items_max", Default: AdminPageItemsMax, Unit: "items", Scope: "page of an admin listing", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "admin_body_bytes_max", Default: AdminBodyBytesMax, Unit: "bytes", Scope: "body of an admin request, except an import", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "400 with body.invalid, and nothing changes", Because: "The IDs are read into memory. It holds about 200,000 of the longest."},

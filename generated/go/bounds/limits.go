@@ -224,7 +224,7 @@ type Limits struct {
 	VaultResponseBytesMax              int64 // bytes
 	VaultRequestMs                     int64 // ms
 	VaultRefreshMs                     int64 // ms
-	QueueMetricsSeriesMax              int64 // queues with series of their own
+	QueueMetricsSeriesMax              int64 // series of selected queues
 	StreamConsumerMetricsSeriesMax     int64 // consumers with a series of their own
 }
 

@@ -649,7 +649,7 @@ var (
 		Default: "false",
 		Flag:    "cluster-bootstrap",
 		Env:     "FITZ_CLUSTER_BOOTSTRAP",
-		Doc:     "Found the cluster without fitzd cluster init, once every node in cluster_nodes reports an empty directory.",
+		Doc:     "Create the cluster without fitzd cluster init, once every node in cluster_nodes reports an empty directory.",
 	}
 	SettingClusterTlsCa = Setting{
 		Name: "cluster_tls_ca",

@@ -1266,7 +1266,7 @@ pub const VAULT_REQUEST_MS: u64 = 10000;
 /// Ms, per source in the secret store.
 pub const VAULT_REFRESH_MS: u64 = 60000;
 
-/// Queues with series of their own, per scrape of the metrics.
+/// Series of selected queues, per scrape of the metrics.
 pub const QUEUE_METRICS_SERIES_MAX: u64 = 1000;
 
 /// Consumers with a series of their own, per scrape of the metrics.

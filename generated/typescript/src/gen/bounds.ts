@@ -1269,7 +1269,7 @@ export const vaultRequestMs = 10000;
 /** Ms, per source in the secret store. */
 export const vaultRefreshMs = 60000;
 
-/** Queues with series of their own, per scrape of the metrics. */
+/** Series of selected queues, per scrape of the metrics. */
 export const queueMetricsSeriesMax = 1000;
 
 /** Consumers with a series of their own, per scrape of the metrics. */

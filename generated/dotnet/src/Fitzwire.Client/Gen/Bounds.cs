@@ -1284,7 +1284,7 @@ internal static class Bounds
     /// <summary>Ms, per source in the secret store.</summary>
     public const int VaultRefreshMs = 60000;
 
-    /// <summary>Queues with series of their own, per scrape of the metrics.</summary>
+    /// <summary>Series of selected queues, per scrape of the metrics.</summary>
     public const int QueueMetricsSeriesMax = 1000;
 
     /// <summary>Consumers with a series of their own, per scrape of the metrics.</summary>

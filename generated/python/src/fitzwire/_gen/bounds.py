@@ -1273,7 +1273,7 @@ VAULT_REFRESH_MS: Final = 60000
 """Ms, per source in the secret store."""
 
 QUEUE_METRICS_SERIES_MAX: Final = 1000
-"""Queues with series of their own, per scrape of the metrics."""
+"""Series of selected queues, per scrape of the metrics."""
 
 STREAM_CONSUMER_METRICS_SERIES_MAX: Final = 1000
 """Consumers with a series of their own, per scrape of the metrics."""
