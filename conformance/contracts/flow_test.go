@@ -13,7 +13,7 @@ func testTypedFlow(t *testing.T, w *workspace) {
 	if w.language == "python" {
 		heading, source = "Python", "order.py"
 	}
-	_, table, _ := strings.Cut(read(t, filepath.Join(w.root, "docs/guides/typed-flows.md")), "| to | "+heading+" |")
+	_, table, _ := strings.Cut(read(t, filepath.Join(w.root, guidePage)), "| to | "+heading+" |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	calls := regexp.MustCompile("`(.+)`").FindAllStringSubmatch(table, -1)
 	if len(calls) == 0 {

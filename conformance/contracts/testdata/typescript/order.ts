@@ -1,4 +1,4 @@
-// The calls of docs/guides/typed-flows.md, with a contract's handles.
+// The flow's calls in docs/guides/contracts.md, with a contract's handles.
 
 import assert from 'node:assert';
 import { connect } from '@fitzwire/client';
