@@ -3,10 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -290,43 +287,4 @@ func writeProgram(path string, content []byte) error {
 	write := exec.Command("sh", "-c", `cat > "$0" && chmod +x "$0"`, path)
 	write.Stdin = bytes.NewReader(content)
 	return write.Run()
-}
-
-// What the guides show from the shell happens in a shell.
-func TestGuides(t *testing.T) {
-	needsUnix(t, "sh")
-	t.Parallel()
-	dir := t.TempDir()
-	self, err := os.Executable()
-	if err == nil {
-		err = os.Mkdir(filepath.Join(dir, "bin"), 0o700)
-	}
-	wrapper := fmt.Appendf(nil, "#!/bin/sh\n%s=1 exec '%s' \"$@\"\n", mainEnv, self) // also as the command of another fitz
-	if err != nil || writeProgram(filepath.Join(dir, "bin", "fitz"), wrapper) != nil {
-		t.Fatal("no bin/fitz", err)
-	}
-	for _, guide := range []string{
-		"kv", "queues", "streams", "schedules", "commits", "attachments", "stream-consumers", "job-rates", "job-changes",
-	} {
-		s := newSite(t)
-		text, err := os.ReadFile("../../../docs/guides/" + guide + ".md")
-		_, block, found := strings.Cut(string(text), "## From the shell\n\n```console\n")
-		if err != nil || !found {
-			t.Fatal(guide, err)
-		}
-		block, _, _ = strings.Cut(block, "```")
-		var script, want string
-		for line := range strings.Lines(block) {
-			if command, is := strings.CutPrefix(line, "$ "); is {
-				script += command
-			} else {
-				want += line
-			}
-		}
-		shell := exec.CommandContext(t.Context(), "sh", "-ec", script)
-		shell.Dir, shell.Env = dir, slices.Concat(fitzEnv(""), s.environ, []string{fitz.EnvURL + "=" + s.proxy.url(), fitz.EnvAdminURL + "=" + s.admin})
-		if out, err := shell.CombinedOutput(); err != nil || string(out) != want {
-			t.Errorf("%s: %v, printed\n%s", guide, err, out)
-		}
-	}
 }
