@@ -65,7 +65,7 @@ async def list_users(kv: fitzwire.KvClient) -> None:
     async with kv.update(USERS) as tx:
         for number in range(250):
             await tx.put(f"user/{number:03}", b"")
-    start = "user/"
+    start: str | None = "user/"
     while start is not None:
         keys, start = await page(kv, "user/", start, 100)
         print(keys[0], "to", keys[-1])

@@ -21,6 +21,14 @@ def test_tools_find_nothing(tool: str) -> None:
     assert done.returncode == 0, done.stdout
 
 
+def test_mypy_accepts_the_examples(tmp_path: Path) -> None:
+    """Many programs are checked with mypy, which infers less than pyright. Only errors in the examples count."""
+    options = ["--follow-imports=silent", "--disable-error-code=import-untyped", f"--cache-dir={tmp_path}"]
+    check = [sys.executable, "-m", "mypy", *options, "examples"]
+    done = subprocess.run(check, cwd=HERE, env={**os.environ, "MYPYPATH": "src"}, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def test_everything_that_programs_see_has_a_type() -> None:
     verify = [sys.executable, "-m", "pyright", "--verifytypes", "fitzwire", "--ignoreexternal", "--outputjson"]
     # It looks for the package with the first Python on PATH.

@@ -35,6 +35,29 @@ class Flow:
     def __init__(self, run: Run) -> None:
         self._run = run
 
+    # mypy cannot infer T from the union in FlowFunction, so each of its members has an overload.
+    @overload
+    async def step(
+        self,
+        name: str,
+        fn: Callable[[], Awaitable[T]],
+        type: Kind[T] | None = None,
+        *,
+        attempts: int | None = None,
+        timeout: Seconds | timedelta | None = None,
+    ) -> T: ...
+
+    @overload
+    async def step(
+        self,
+        name: str,
+        fn: Callable[[], T],
+        type: Kind[T] | None = None,
+        *,
+        attempts: int | None = None,
+        timeout: Seconds | timedelta | None = None,
+    ) -> T: ...
+
     async def step(
         self,
         name: str,
