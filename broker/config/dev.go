@@ -34,8 +34,8 @@ port 4190, so it is also served at 4180, unless --http names a port that they ac
 and other web pages may not; --websocket-origin adds one.
 
 The data is in .fitz-dev, or with --storage memory in memory. --data-dir names another folder, which must be new, empty
-or from an earlier fitzd dev. FITZ_* variables are ignored. An address that other machines can reach needs
---insecure-anonymous, and lets them read and change everything.
+or from an earlier fitzd dev. It ignores the FITZ_* variables that the flags name. An address that other machines can
+reach needs --insecure-anonymous, and lets them read and change everything.
 
 A file of --contract is applied again when it changes, as by "fitz contract apply --prune --yes". While it has errors,
 the last valid version stays in force.`

@@ -6,7 +6,7 @@ type Order = { customer: string; item: string; quantity: number };
 type Receipt = { total: number };
 
 await using client = await connect();
-// To validate the payloads, pass schemas of zod, valibot or another Standard Schema library.
+// To validate the payloads, replace json() with a schema of zod, valibot or another Standard Schema library.
 const orders = typedQueue(client, 'queue://acme/shop/orders', json<Order>(), json<Receipt>());
 await orders.consume((order) => ({ total: order.quantity * 3 }));
 
