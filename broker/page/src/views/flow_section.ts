@@ -33,7 +33,7 @@ export function relations(shown: Shown): Fact[] {
   const members = flow.jobs.filter(({ id }) => step.jobs.includes(id));
   const pending = members.filter((job) => inQueue(job) && job.state !== 'dead');
   const failed = members.filter(({ state }) => state === 'dead' || state === 'cancelled');
-  if (chosen.died_of_step) return [...facts, ...jobsFact(shown, 'Died of', failed, step.failed)];
+  if (chosen.died_of_step) return [...facts, ...jobsFact(shown, 'Failed because of', failed, step.failed)];
   if (step.job_count === 0) facts.push(['Waits for', step.any?.join(' or ') ?? `the signal ${step.name}`]);
   facts.push(...jobsFact(shown, 'Waits for', pending, step.job_count - step.completed - step.failed));
   if (step.deadline) facts.push(['Waits until', moment(step.deadline)]);
