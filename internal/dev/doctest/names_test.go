@@ -74,7 +74,7 @@ func TestNamesExist(t *testing.T) {
 				kind, known = "test", tests
 			case strings.HasPrefix(said, "fitz_connect_"): // the tests of tools/connect compare these with a runner's
 				continue
-			case said == "fitz_broker_contract": // a fixture for pytest
+			case said == "fitz_broker" || said == "fitz_broker_contract": // fixtures for pytest
 				continue
 			case metricName.MatchString(said):
 				kind, word, known = "metric", metricName.FindStringSubmatch(said)[1], metrics
