@@ -28,7 +28,10 @@ test('a dead letter leads to the one child of 1,000 that broke its flow, and a r
 
   const page = await world.open(browser, `#/jobs?route=${mail}&state=dead`);
   await unlock(page);
-  await eventually(text(page, '#jobs .inspector'), /<b>pack\s+0 of 1,000 done, 1 failed\s+Failed because of\s+job 702 in/);
+  await eventually(
+    text(page, '#jobs .inspector'),
+    /<b>pack\s+0 of 1,000 done, 1 failed\s+Failed because of\s+job 702 in/,
+  );
   await follow(page, 'job 702 in');
   await eventually(text(page, '.breakage p'), 'dead job 702 in acme/jobs/packing: <i>no box\\u{202e}');
   await eventually(text(page, '#flow .inspector'), /Parent\s+job 1 in acme.jobs.mail/);
