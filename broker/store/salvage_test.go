@@ -60,8 +60,22 @@ func TestStartRejectsASalvageThatWasInterruptedWhileReading(t *testing.T) {
 }
 
 // rewritten returns a directory whose keys were set, overwritten and deleted across several tables and a log, and its pairs.
-func rewritten(t *testing.T) (*vfs.MemFS, pairs) {
-	files, all, random := vfs.NewCrashableMem(), pairs{}, rand.New(rand.NewPCG(1, 0))
+// All of its tables are live. Pebble sometimes keeps a compaction's inputs, and without the list of files a salvage
+// cannot tell those from the others.
+func rewritten(t *testing.T) (files *vfs.MemFS, all pairs) {
+	await(t, "a directory without obsolete tables", func() bool {
+		var live uint64
+		files, all, live = rewrite(t)
+		tables := slices.DeleteFunc(must(files.List("data/db")), func(name string) bool { return path.Ext(name) != ".sst" })
+		return uint64(len(tables)) == live
+	})
+	return files, all
+}
+
+// rewrite makes a directory for rewritten, and also returns the number of its live tables.
+func rewrite(t *testing.T) (files *vfs.MemFS, all pairs, live uint64) {
+	files, all = vfs.NewCrashableMem(), pairs{}
+	random := rand.New(rand.NewPCG(1, 0))
 	for life := range uint64(3) {
 		e := must(disk.Open(directory(files)))
 		for i := range uint64(150) {
@@ -79,9 +93,11 @@ func rewritten(t *testing.T) (*vfs.MemFS, pairs) {
 			}
 			apply(t, e, batch)
 		}
+		await(t, "the background work", func() bool { return !e.Rest() })
+		live = e.Stats().Files - 1 // the other one is the log
 		files = killed(t, e, files)
 	}
-	return files, all
+	return files, all, live
 }
 
 // ST-16: whatever happens to whichever file, the copy differs from the data only if a loss is listed. A loss in a table never brings back
