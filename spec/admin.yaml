@@ -728,7 +728,7 @@ paths:
     audit: change
     guarded: true
     changes: true
-    doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken."
+    doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken, and for all also one that a completed job has superseded."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -1285,6 +1285,8 @@ types:
       - {name: priority, type: string, optional: true, doc: "Its priority in decimal digits, unless that is 0."}
       - {name: ready_at, type: string, optional: true, doc: "When a delayed job becomes ready, or when the step that it waits for times out, RFC 3339."}
       - {name: expires_at, type: string, optional: true, doc: "When an unfinished job expires, RFC 3339."}
+      - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
+      - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
   flow:
     doc: The jobs that steps link to one job.
     fields:
@@ -1353,6 +1355,7 @@ types:
       - {name: priority, type: string, optional: true, doc: "Its priority in decimal digits, with a sign if it is negative."}
       - {name: group, type: string, optional: true, doc: "Its group."}
       - {name: unique, type: string, optional: true, doc: "Its unique key."}
+      - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
   message_header:
     doc: One header of a message or record.
     fields:
@@ -1422,8 +1425,11 @@ types:
     fields:
       - {name: count, type: u64, doc: "Messages or records."}
       - {name: bytes, type: u64, doc: "Their bytes."}
-      - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because an unfinished job has their unique key or their step is still broken."}
+      - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because an unfinished job has their unique key, their step is still broken, or they are superseded."}
       - {name: skipped_broken, type: u64, optional: true, doc: "Those of the skipped whose step is still broken."}
+      - {name: skipped_superseded, type: u64, optional: true, doc: "Those of the skipped for whose unique key a newer job has completed. A retry that names their IDs requeues them."}
+      - {name: delayed, type: u64, optional: true, doc: "Requeued dead letters that still wait for the time that a send or a reschedule chose. They are part of count."}
+      - {name: ready_at, type: string, optional: true, doc: "When the first of those is due, RFC 3339."}
       - {name: freed, type: u64, optional: true, doc: "With free_slots, the cancelled jobs whose slots were freed. They are not part of count."}
   storage:
     doc: State of the store.
@@ -1705,6 +1711,14 @@ types:
       - {name: error_pattern, type: string, optional: true, doc: "Only in a search: its last error with # in place of numbers and IDs."}
       - {name: in_flow, type: bool, optional: true, doc: "True if it has steps, or belongs to a step of another job."}
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
+      - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
+      - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
+  job_wait:
+    doc: One cause for which a job waits.
+    fields:
+      - {name: cause, type: string, doc: "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."}
+      - {name: held_by, type: string, optional: true, doc: "The ID of the job that it waits for, in decimal digits."}
+      - {name: not_before, type: string, optional: true, doc: "When this cause ends, RFC 3339."}
   stream_records:
     doc: One page of a listing.
     fields:

@@ -934,6 +934,22 @@ bounds:
     {default: 300000, unit: "ms", scope: "wait of a ready or blocked job", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "INFO, the overview and the metrics name the cause (Q-85)",
      because: "Only an operator knows how long a backlog is normal."}
+  queue_overtaken_ms:
+    {default: 0, least: 0, unit: "ms, 0 for queue_stall_ms", scope: "how far a unique key falls behind its group", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "a replacement lets the key's waiting job run first (Q-68)",
+     because: "A key that changes faster than its group drains would never run."}
+  queue_wait_causes_max:
+    {default: 32, unit: "causes", scope: "record of a job", chosen_by: local, reaction: none,
+     beyond: "never reached, because each cause is named once",
+     because: "It leaves room for the causes of later releases."}
+  queue_waits_bytes_max:
+    {default: 2048, unit: "bytes", scope: "causes in the record of a job", chosen_by: local, reaction: none,
+     beyond: "never reached, because each cause is named once",
+     because: "It leaves room for the causes of later releases."}
+  queue_wait_cause_bytes_max:
+    {default: 32, unit: "bytes", scope: "name of a cause in the record of a job", chosen_by: local, reaction: none,
+     beyond: "never reached, because the broker chooses the names",
+     because: "It leaves room for the causes of later releases."}
   queue_records_max:
     {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
      beyond: "the queue with the most loses those that finished first, which are counted and logged",

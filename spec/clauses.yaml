@@ -612,6 +612,14 @@ clauses:
   Q-42: {proof: [{test: broker/queue TestKeys}, {test: broker/queue TestDuplicateIsAnsweredAfterTheOriginal}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}, {scenario: queue/QUEUE-KEYS}]}
   Q-54: {proof: [{test: broker/queue TestKeysExpireEachAfterItsLifetime}, {test: broker/queue TestLaterSequenceNeverShortensALifetime}, {test: broker/queue TestLongKeysLeaveRoomForOthers}, {scenario: queue/QUEUE-KEY-LIFETIME}, {scenario: queue/JOBS-SDK-KEY-LIFETIME}]}
   Q-55: {proof: [{test: broker/queue TestLifetimesWaitForOlderNodes}, {test: broker/cluster/agreement TestOlderNodesAreKnownOrPossible}, {test: broker/cluster TestKeyLifetimesWaitForAllVotersAndOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
+  # queue-states.md
+  Q-180: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-181: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-182: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-183: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-184: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-185: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-186: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
   # queue.md
   Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
   Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}

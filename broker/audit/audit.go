@@ -31,6 +31,7 @@ const (
 	Deletion      Event = "deletion"
 	Definition    Event = "definition"
 	PolicyChange  Event = "policy_change"
+	Change        Event = "change"
 	AdminRejected Event = "admin_rejection"
 	AdminDenied   Event = "admin_denial"
 	AdminRead     Event = "admin_read"

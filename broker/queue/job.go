@@ -48,7 +48,9 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	}
 	var options fieldset.JobOptions
 	options.FromQueueEntry(&e)
-	options.ToQueueStoredJob(&x.Stored)
+	var stored wire.QueueStoredJob
+	options.ToQueueStoredJob(&stored)
+	x.SetStored(stored)
 	d.SetExtras(x)
 	switch {
 	case d.LifetimeMs > 0 && d.LifetimeMs <= d.DelayMs:
@@ -94,7 +96,8 @@ func SendAccess(replace bool) wire.AccessLevel {
 
 // needs returns the capabilities whose data format the job's row needs.
 func (j *Job) needs() wire.Capabilities {
-	needs := j.options.Extras().Stored.Needs()
+	options := j.options.Extras().StoredRecord()
+	needs := options.Needs()
 	if j.runAtMs > 0 || j.options.Extended() {
 		needs |= wire.CapJobControl
 	}

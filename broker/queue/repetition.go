@@ -40,7 +40,7 @@ func (p *parentStep) digest(r pattern.Route, j *Job) {
 	p.send.Digest = maphash.Comparable(digestSeed, [...]uint64{
 		p.send.Digest, maphash.Bytes(digestSeed, body), headerSum, digestOf(r.Path(), o.Extras().Group),
 		j.files.Body.Size, j.files.Attachment.Size, uint64(o.DelayMs), uint64(j.runAtMs), uint64(o.Priority),
-		digestOf(o.Extras().Stored),
+		digestOf(o.Extras().Stored()),
 	})
 }
 

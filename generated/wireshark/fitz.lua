@@ -69,6 +69,8 @@ names.error_code = {
   [4011] = "queue.subscription_limit",
   [4012] = "queue.sequence_gap",
   [4013] = "queue.message_not_waiting",
+  [4014] = "queue.message_not_dead",
+  [4015] = "queue.retry_blocked",
   [5001] = "lease.held",
   [5002] = "lease.invalid_fence",
   [5003] = "lease.expired",
@@ -175,6 +177,7 @@ names.capabilities = {
   [38] = "flows",
   [39] = "orderly_close",
   [40] = "flow_scope",
+  [41] = "job_states",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1240,6 +1243,18 @@ layouts["queue.job_record"] = {
     doc = "How many ancestors it has, if any."},
   {name = "awaited_step", kind = "string", presence = "tail_flag",
     doc = "The step that it waits for, or waited for when it became a dead letter."},
+  {name = "waits", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.job_wait"}, presence = "tail_flag",
+    doc = "Every cause for which it waits. A job that has been ready for less than a second may have none."},
+  {name = "superseded", kind = "bool", presence = "tail_flag",
+    doc = "Whether it is a dead letter, and a newer job with its unique key has completed."},
+}
+layouts["queue.job_wait"] = {
+  {name = "cause", kind = "string",
+    doc = "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes."},
+  {name = "held_by", kind = "number", size = 8, presence = "flag",
+    doc = "The ID of the job that it waits for, if there is one."},
+  {name = "not_before", kind = "number", size = 8, presence = "flag",
+    doc = "When this cause ends, if that is known. The job may then wait for another."},
 }
 layouts["queue.stall"] = {
   {name = "cause", kind = "number", size = 1, names = "queue.stall_cause", closed = true,
@@ -1400,6 +1415,12 @@ layouts["queue.message_info_job_steering"] = {
     doc = "Its unique key, if it has one."},
   {name = "priority", kind = "number", size = 4, signed = true, presence = "flag",
     doc = "Its priority, unless that is 0."},
+}
+layouts["queue.message_info_job_states"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "superseded", kind = "bool", presence = "flag",
+    doc = "Whether it is a dead letter, and a newer job with its unique key has completed."},
 }
 layouts["queue.step_flow_scope"] = {
   {name = "index", kind = "number", size = 4,
@@ -1642,6 +1663,8 @@ layouts["queue.peek.reply"] = {
     doc = "The messages. A page that is not the last may be empty."},
   {name = "messages_job_steering", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.message_info_job_steering"}, presence = "tail_flag",
     doc = "The later fields of messages, for each item that has any, by rising index."},
+  {name = "messages_job_states", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.message_info_job_states"}, presence = "tail_flag",
+    doc = "The later fields of messages, for each item that has any, by rising index."},
 }
 layouts["queue.remove.request"] = {
   {name = "route", kind = "route",
@@ -1710,6 +1733,10 @@ layouts["queue.configure.request"] = {
     doc = "Whether a dead letter holds up its group until it is retried or dropped."},
   {name = "endings", kind = "string", presence = "tail_flag",
     doc = "The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for none. It needs write access to that stream."},
+  {name = "group_burst", kind = "number", size = 4, presence = "tail_flag",
+    doc = "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate."},
+  {name = "group_max_waiting", kind = "number", size = 4, presence = "tail_flag",
+    doc = "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job."},
 }
 layouts["queue.configure.reply"] = {
 }
@@ -1782,6 +1809,10 @@ layouts["queue.info.reply"] = {
     doc = "How many of the delayed jobs wait until there is room for their next step, if any."},
   {name = "room_cause", kind = "string", presence = "tail_flag",
     doc = "The limit for which they have waited longest."},
+  {name = "group_burst", kind = "number", size = 4, presence = "tail_flag",
+    doc = "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate."},
+  {name = "group_max_waiting", kind = "number", size = 4, presence = "tail_flag",
+    doc = "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job."},
 }
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",
@@ -2056,6 +2087,22 @@ layouts["queue.signal.reply"] = {
     doc = "The step that has the signal, such as paid or paid#2."},
   {name = "duplicate", kind = "bool",
     doc = "Whether nothing was stored, because the key was already used."},
+}
+layouts["queue.retry_dead_letter.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the dead letter."},
+}
+layouts["queue.retry_dead_letter.reply"] = {
+}
+layouts["queue.drop_dead_letter.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the dead letter."},
+}
+layouts["queue.drop_dead_letter.reply"] = {
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -3323,6 +3370,10 @@ messages.to_broker[260] = {name = "queue.fail_step", form = "request", layouts =
 messages.to_client[260] = {name = "queue.fail_step", form = "reply", status = true, layouts = {"queue.fail_step.reply"}}
 messages.to_broker[261] = {name = "queue.signal", form = "request", layouts = {"queue.signal.request"}}
 messages.to_client[261] = {name = "queue.signal", form = "reply", status = true, layouts = {"queue.signal.reply"}}
+messages.to_broker[262] = {name = "queue.retry_dead_letter", form = "request", layouts = {"queue.retry_dead_letter.request"}}
+messages.to_client[262] = {name = "queue.retry_dead_letter", form = "reply", status = true, layouts = {"queue.retry_dead_letter.reply"}}
+messages.to_broker[263] = {name = "queue.drop_dead_letter", form = "request", layouts = {"queue.drop_dead_letter.request"}}
+messages.to_client[263] = {name = "queue.drop_dead_letter", form = "reply", status = true, layouts = {"queue.drop_dead_letter.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

@@ -470,8 +470,12 @@ var refusals = /* @__PURE__ */ numbered({
     // 4011
     /* @__PURE__ */ meaning("queue.sequence_gap", QueueError),
     // 4012
-    /* @__PURE__ */ meaning("queue.message_not_waiting", QueueError)
+    /* @__PURE__ */ meaning("queue.message_not_waiting", QueueError),
     // 4013
+    /* @__PURE__ */ meaning("queue.message_not_dead", QueueError),
+    // 4014
+    /* @__PURE__ */ meaning("queue.retry_blocked", QueueError)
+    // 4015
   ],
   5001: [
     /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
@@ -1101,7 +1105,12 @@ var Capability = {
    * Stored failures of steps, repeated signals, a wait for one of several steps, and a wait that resets a job's
    * attempts or is ended early.
    */
-  flowScope: 1099511627776n
+  flowScope: 1099511627776n,
+  /**
+   * Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
+   * waiting jobs.
+   */
+  jobStates: 2199023255552n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1543,7 +1552,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x7ef0af9c976dcdc4n;
+var specFingerprint = 0xec3291697f94b9c3n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1975,6 +1984,8 @@ classify("request", [
   239,
   260,
   261,
+  262,
+  263,
   300,
   301,
   400,

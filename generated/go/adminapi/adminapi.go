@@ -513,6 +513,12 @@ type QueuePolicy struct {
 	// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
 	// none. It needs write access to that stream.
 	Endings string `json:"endings,omitempty"`
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate.
+	GroupBurst uint32 `json:"group_burst,omitempty"`
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+	// of a job.
+	GroupMaxWaiting uint32 `json:"group_max_waiting,omitempty"`
 }
 
 // QueueDemand is an object: the work that queues have for their workers.
@@ -588,6 +594,10 @@ type QueueJob struct {
 	ReadyAt string `json:"ready_at,omitempty"`
 	// When an unfinished job expires, RFC 3339.
 	ExpiresAt string `json:"expires_at,omitempty"`
+	// Every cause for which it waits.
+	Waits []JobWait `json:"waits,omitempty"`
+	// True if it is a dead letter, and a newer job with its unique key has completed.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // Values of state of queue_job.
@@ -748,6 +758,8 @@ type DeadLetter struct {
 	Group string `json:"group,omitempty"`
 	// Its unique key.
 	Unique string `json:"unique,omitempty"`
+	// True if it is a dead letter, and a newer job with its unique key has completed.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // MessageHeader is an object: one header of a message or record.
@@ -889,10 +901,17 @@ type Changed struct {
 	Count uint64 `json:"count"`
 	// Their bytes.
 	Bytes uint64 `json:"bytes"`
-	// Dead letters that were not requeued, because an unfinished job has their unique key or their step is still broken.
+	// Dead letters that were not requeued, because an unfinished job has their unique key, their step is still broken, or
+	// they are superseded.
 	Skipped uint64 `json:"skipped,omitempty"`
 	// Those of the skipped whose step is still broken.
 	SkippedBroken uint64 `json:"skipped_broken,omitempty"`
+	// Those of the skipped for whose unique key a newer job has completed. A retry that names their IDs requeues them.
+	SkippedSuperseded uint64 `json:"skipped_superseded,omitempty"`
+	// Requeued dead letters that still wait for the time that a send or a reschedule chose. They are part of count.
+	Delayed uint64 `json:"delayed,omitempty"`
+	// When the first of those is due, RFC 3339.
+	ReadyAt string `json:"ready_at,omitempty"`
 	// With free_slots, the cancelled jobs whose slots were freed. They are not part of count.
 	Freed uint64 `json:"freed,omitempty"`
 }
@@ -1463,6 +1482,10 @@ type QueueMessage struct {
 	InFlow bool `json:"in_flow,omitempty"`
 	// The step that it waits for, or died of.
 	AwaitedStep string `json:"awaited_step,omitempty"`
+	// Every cause for which it waits.
+	Waits []JobWait `json:"waits,omitempty"`
+	// True if it is a dead letter, and a newer job with its unique key has completed.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // Values of state of queue_message.
@@ -1473,6 +1496,17 @@ const (
 	QueueMessageStateReserved = "reserved"
 	QueueMessageStateDead     = "dead"
 )
+
+// JobWait is an object: one cause for which a job waits.
+type JobWait struct {
+	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes.
+	Cause string `json:"cause"`
+	// The ID of the job that it waits for, in decimal digits.
+	HeldBy string `json:"held_by,omitempty"`
+	// When this cause ends, RFC 3339.
+	NotBefore string `json:"not_before,omitempty"`
+}
 
 // StreamRecords is an object: one page of a listing.
 type StreamRecords struct {

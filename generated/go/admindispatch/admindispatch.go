@@ -221,6 +221,14 @@ func (p *QueueConfigure) Parse(q Query) {
 		p.Request.Endings = q.Get("endings")
 		p.Request.HasEndings = true
 	}
+	if q.Has("group_burst") {
+		p.Request.GroupBurst = uint32(q.Number("group_burst", 0, bounds.QueueRateMax))
+		p.Request.HasGroupBurst = true
+	}
+	if q.Has("group_max_waiting") {
+		p.Request.GroupMaxWaiting = uint32(q.Number("group_max_waiting", 0, 1<<32-1))
+		p.Request.HasGroupMaxWaiting = true
+	}
 }
 
 // QueueCancel are the parameters of /v1/queues/cancel.
@@ -589,5 +597,7 @@ func QueuePolicyOf(s *fieldset.PolicySettings) adminapi.QueuePolicy {
 		GroupRatePeriodMs: s.GroupRatePeriod,
 		HoldOnDead:        s.HoldOnDead,
 		Endings:           s.Endings,
+		GroupBurst:        s.GroupBurst,
+		GroupMaxWaiting:   s.GroupMaxWaiting,
 	}
 }

@@ -569,6 +569,17 @@ const (
 	// QueueStallMs: ms, per wait of a ready or blocked job. An operator may change it. Beyond it: INFO, the overview and
 	// the metrics name the cause.
 	QueueStallMs = 300000
+	// QueueOvertakenMs: ms, 0 for queue_stall_ms, per how far a unique key falls behind its group. An operator may change
+	// it. Beyond it: a replacement lets the key's waiting job run first.
+	QueueOvertakenMs = 0
+	// QueueWaitCausesMax: causes, per record of a job. Beyond it: never reached, because each cause is named once.
+	QueueWaitCausesMax = 32
+	// QueueWaitsBytesMax: bytes, per causes in the record of a job. Beyond it: never reached, because each cause is named
+	// once.
+	QueueWaitsBytesMax = 2048
+	// QueueWaitCauseBytesMax: bytes, per name of a cause in the record of a job. Beyond it: never reached, because the
+	// broker chooses the names.
+	QueueWaitCauseBytesMax = 32
 	// QueueRecordsMax: records of finished jobs, per family. An operator may change it. Beyond it: the queue with the most
 	// loses those that finished first, which are counted and logged.
 	QueueRecordsMax = 1000000
@@ -1314,6 +1325,10 @@ var All = []Bound{
 	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_stall_ms", Default: QueueStallMs, Least: 1, Unit: "ms", Scope: "wait of a ready or blocked job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "INFO, the overview and the metrics name the cause (Q-85)", Because: "Only an operator knows how long a backlog is normal."},
+	{Name: "queue_overtaken_ms", Default: QueueOvertakenMs, Unit: "ms, 0 for queue_stall_ms", Scope: "how far a unique key falls behind its group", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a replacement lets the key's waiting job run first (Q-68)", Because: "A key that changes faster than its group drains would never run."},
+	{Name: "queue_wait_causes_max", Default: QueueWaitCausesMax, Unit: "causes", Scope: "record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
+	{Name: "queue_waits_bytes_max", Default: QueueWaitsBytesMax, Unit: "bytes", Scope: "causes in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because each cause is named once", Because: "It leaves room for the causes of later releases."},
+	{Name: "queue_wait_cause_bytes_max", Default: QueueWaitCauseBytesMax, Unit: "bytes", Scope: "name of a cause in the record of a job", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "never reached, because the broker chooses the names", Because: "It leaves room for the causes of later releases."},
 	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the queue with the most loses those that finished first, which are counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
 	{Name: "queue_endings_max", Default: QueueEndingsMax, Unit: "endings of jobs in memory", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is forgotten, so a WAIT for that job needs its record; as many jobs that were cancelled after a delivery count apart", Because: "A wait that comes a moment late needs no record, and a job costs no allocation."},
 	{Name: "queue_endings_bytes_max", Default: QueueEndingsBytesMax, Unit: "bytes", Scope: "results, groups and unique keys of a family's endings", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest are overwritten, and a WAIT for such a result gets result_dropped", Because: "Results are in memory for a moment only."},

@@ -136,6 +136,7 @@ type Limits struct {
 	QueueKeyLifetimeSecsMax            int64 // s
 	QueueLongKeysMax                   int64 // idempotency keys with a lifetime
 	QueueStallMs                       int64 // ms
+	QueueOvertakenMs                   int64 // ms, 0 for queue_stall_ms
 	QueueRecordsMax                    int64 // records of finished jobs
 	QueueStepsMax                      int64 // steps
 	QueuePausedGroupsMax               int64 // paused groups
@@ -358,6 +359,7 @@ func Default() Limits {
 		QueueKeyLifetimeSecsMax:            QueueKeyLifetimeSecsMax,
 		QueueLongKeysMax:                   QueueLongKeysMax,
 		QueueStallMs:                       QueueStallMs,
+		QueueOvertakenMs:                   QueueOvertakenMs,
 		QueueRecordsMax:                    QueueRecordsMax,
 		QueueStepsMax:                      QueueStepsMax,
 		QueuePausedGroupsMax:               QueuePausedGroupsMax,
@@ -740,6 +742,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueLongKeysMax
 	case "queue_stall_ms":
 		return &l.QueueStallMs
+	case "queue_overtaken_ms":
+		return &l.QueueOvertakenMs
 	case "queue_records_max":
 		return &l.QueueRecordsMax
 	case "queue_steps_max":

@@ -344,6 +344,14 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueSignal(s, call, value)
 		}
+	case wire.TypeQueueRetryDeadLetter:
+		if t.Queue != nil {
+			return t.queueRetryDeadLetter(s, call, value)
+		}
+	case wire.TypeQueueDropDeadLetter:
+		if t.Queue != nil {
+			return t.queueDropDeadLetter(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)

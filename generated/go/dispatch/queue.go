@@ -91,6 +91,10 @@ type QueueHandler interface {
 	FailStep(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueFailStepRequestView)
 	// Signal: give a value to a job's next wait with a name.
 	Signal(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueSignalRequestView)
+	// RetryDeadLetter: requeue one dead letter.
+	RetryDeadLetter(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRetryDeadLetterRequestView)
+	// DropDeadLetter: remove one dead letter.
+	DropDeadLetter(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueDropDeadLetterRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -551,6 +555,12 @@ func (t *Table) queueConfigure(s peer.Session, call peer.Call, value []byte) Out
 		}
 		if req.HasHoldOnDead {
 			given = append(given, fmt.Sprint("HoldOnDead=", req.HoldOnDead))
+		}
+		if req.HasGroupBurst {
+			given = append(given, fmt.Sprint("GroupBurst=", req.GroupBurst))
+		}
+		if req.HasGroupMaxWaiting {
+			given = append(given, fmt.Sprint("GroupMaxWaiting=", req.GroupMaxWaiting))
 		}
 		peer.Audit(s, call, string(req.Route), "endings", string(req.Endings), "settings", strings.Join(given, " "))
 	}
@@ -1188,5 +1198,67 @@ func (t *Table) queueSignal(s peer.Session, call peer.Call, value []byte) Outcom
 		return Done
 	}
 	t.Queue.Signal(s, call, target, req)
+	return Done
+}
+
+// queueRetryDeadLetter serves message 262.
+func (t *Table) queueRetryDeadLetter(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueRetryDeadLetterRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
+	}
+	t.Queue.RetryDeadLetter(s, call, target, req)
+	return Done
+}
+
+// queueDropDeadLetter serves message 263.
+func (t *Table) queueDropDeadLetter(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueDropDeadLetterRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	if peer.Audits(s) {
+		var given []string
+		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
+	}
+	t.Queue.DropDeadLetter(s, call, target, req)
 	return Done
 }

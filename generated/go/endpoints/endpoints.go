@@ -430,6 +430,14 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "depth", Kind: "integer", Path: "Record.Depth?"},
 		{Name: "awaited_step", Kind: "string", Path: "Record.AwaitedStep?"},
+		{Name: "waits", Kind: "array", Path: "Record.Waits?", Members: []httpshape.Member{
+			{Kind: "object", Members: []httpshape.Member{
+				{Name: "cause", Kind: "string", Path: "Cause", Required: true},
+				{Name: "held_by", Kind: "long", Path: "HeldBy?"},
+				{Name: "not_before", Kind: "time", Path: "NotBefore?"},
+			}},
+		}},
+		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 	}},
 	{Name: "queue.get_unique", Type: 225, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -466,6 +474,14 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "depth", Kind: "integer", Path: "Record.Depth?"},
 		{Name: "awaited_step", Kind: "string", Path: "Record.AwaitedStep?"},
+		{Name: "waits", Kind: "array", Path: "Record.Waits?", Members: []httpshape.Member{
+			{Kind: "object", Members: []httpshape.Member{
+				{Name: "cause", Kind: "string", Path: "Cause", Required: true},
+				{Name: "held_by", Kind: "long", Path: "HeldBy?"},
+				{Name: "not_before", Kind: "time", Path: "NotBefore?"},
+			}},
+		}},
+		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 	}},
 	{Name: "queue.wait", Type: 222, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -504,6 +520,14 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "depth", Kind: "integer", Path: "Record.Depth?"},
 		{Name: "awaited_step", Kind: "string", Path: "Record.AwaitedStep?"},
+		{Name: "waits", Kind: "array", Path: "Record.Waits?", Members: []httpshape.Member{
+			{Kind: "object", Members: []httpshape.Member{
+				{Name: "cause", Kind: "string", Path: "Cause", Required: true},
+				{Name: "held_by", Kind: "long", Path: "HeldBy?"},
+				{Name: "not_before", Kind: "time", Path: "NotBefore?"},
+			}},
+		}},
+		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 	}},
 	{Name: "queue.follow", Streamed: true},
 	{Name: "queue.peek", Type: 214, ReadOnly: true, Request: []httpshape.Member{
@@ -542,6 +566,7 @@ var All = []httpshape.Endpoint{
 				{Name: "group", Kind: "string", Path: "Group?"},
 				{Name: "unique", Kind: "string", Path: "Unique?"},
 				{Name: "priority", Kind: "integer", Path: "Priority?"},
+				{Name: "superseded", Kind: "bool", Path: "Superseded?", Required: true},
 			}},
 		}},
 	}},
@@ -582,6 +607,8 @@ var All = []httpshape.Endpoint{
 		{Name: "group_rate_period", Kind: "duration", Path: "GroupRatePeriod?", Max: 86400000, Limit: "queue_rate_period_ms_max", Unit: 1},
 		{Name: "hold_on_dead", Kind: "bool", Path: "HoldOnDead?"},
 		{Name: "endings", Kind: "string", Path: "Endings?", Max: 4096, Limit: "route_bytes_max"},
+		{Name: "group_burst", Kind: "integer", Path: "GroupBurst?", Max: 1000000, Limit: "queue_rate_max"},
+		{Name: "group_max_waiting", Kind: "integer", Path: "GroupMaxWaiting?", Max: 4294967295},
 	}},
 	{Name: "queue.info", Type: 219, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -683,6 +710,8 @@ var All = []httpshape.Endpoint{
 		{Name: "suspended", Kind: "long", Path: "Suspended?"},
 		{Name: "waiting_for_room", Kind: "long", Path: "WaitingForRoom?"},
 		{Name: "room_cause", Kind: "string", Path: "RoomCause?"},
+		{Name: "group_burst", Kind: "integer", Path: "GroupBurst?"},
+		{Name: "group_max_waiting", Kind: "integer", Path: "GroupMaxWaiting?"},
 	}},
 	{Name: "queue.purge", Type: 220, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -826,6 +855,14 @@ var All = []httpshape.Endpoint{
 				{Name: "last_error", Kind: "string", Path: "LastError", Required: true},
 			}},
 		}},
+	}},
+	{Name: "queue.retry_dead", Type: 262, Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+	}},
+	{Name: "queue.drop_dead", Type: 263, Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 	}},
 	{Name: "stream.append", Type: 610, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},
@@ -1213,8 +1250,7 @@ var Alternatives = []httpshape.Alternative{
 	{Name: "queue.reserve", Advice: "Call queue.receive with a wait in a loop."},
 	{Name: "queue.ack", Advice: "Use queue.complete."},
 	{Name: "queue.nack", Advice: "Use queue.retry or queue.reject."},
-	{Name: "queue.retry_dead", Advice: "Use the admin API, or fitz queue dead retry."},
-	{Name: "queue.requeue", Advice: "Use the admin API, or fitz queue dead retry."},
+	{Name: "queue.requeue", Advice: "Use queue.retry_dead."},
 	{Name: "queue.enqueue", Advice: "Use queue.send."},
 	{Name: "queue.submit", Advice: "Use queue.send."},
 	{Name: "queue.enqueue_batch", Advice: "Use queue.send_many."},
@@ -1225,6 +1261,8 @@ var Alternatives = []httpshape.Alternative{
 	{Name: "queue.remove", Advice: "Use queue.cancel."},
 	{Name: "queue.unpause", Advice: "Use queue.resume."},
 	{Name: "queue.closing", Advice: "Use an SDK."},
+	{Name: "queue.retry_dead_letter", Advice: "Use queue.retry_dead."},
+	{Name: "queue.drop_dead_letter", Advice: "Use queue.drop_dead."},
 	{Name: "stream.begin", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.begin_wait", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.commit", Advice: "An append session needs a connection. Use stream.append."},
@@ -1309,6 +1347,8 @@ var Statuses = []httpshape.Status{
 	{Code: 4011, Status: 400},
 	{Code: 4012, Status: 409},
 	{Code: 4013, Status: 409},
+	{Code: 4014, Status: 409},
+	{Code: 4015, Status: 409},
 	{Code: 5001, Status: 409},
 	{Code: 5002, Status: 400},
 	{Code: 5003, Status: 400},

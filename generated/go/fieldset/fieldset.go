@@ -130,6 +130,8 @@ func RestrictQueueJobRecord(m *wire.QueueJobRecord, wants func(wire.Capabilities
 	m.HasParent = m.HasParent && wants(wire.CapFlows)
 	m.HasDepth = m.HasDepth && wants(wire.CapFlows)
 	m.HasAwaitedStep = m.HasAwaitedStep && wants(wire.CapFlows)
+	m.HasWaits = m.HasWaits && wants(wire.CapJobStates)
+	m.HasSuperseded = m.HasSuperseded && wants(wire.CapJobStates)
 }
 
 // FromQueueEnqueueRequest copies the fields that m has.
@@ -396,6 +398,12 @@ type PolicySettings struct {
 	// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
 	// none. It needs write access to that stream.
 	Endings string
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate.
+	GroupBurst uint32
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+	// children of a job.
+	GroupMaxWaiting uint32
 }
 
 // Check returns an error for the first field that is out of its range.
@@ -429,6 +437,9 @@ func (s *PolicySettings) Check() error {
 	}
 	if s.Endings != "" && (len(s.Endings) > 4096 || !utf8.ValidString(s.Endings)) {
 		return errors.New("endings must be UTF-8 of at most 4096 bytes")
+	}
+	if s.GroupBurst != 0 && (s.GroupBurst > 1000000) {
+		return errors.New("group_burst must be at most 1000000")
 	}
 	return nil
 }
@@ -479,6 +490,12 @@ func (s *PolicySettings) FromQueueConfigureRequest(m *wire.QueueConfigureRequest
 	}
 	if m.HasEndings {
 		s.Endings = m.Endings
+	}
+	if m.HasGroupBurst {
+		s.GroupBurst = m.GroupBurst
+	}
+	if m.HasGroupMaxWaiting {
+		s.GroupMaxWaiting = m.GroupMaxWaiting
 	}
 }
 
@@ -544,6 +561,14 @@ func (s *PolicySettings) ToQueueConfigureRequest(m *wire.QueueConfigureRequest) 
 		m.Endings = s.Endings
 		m.HasEndings = true
 	}
+	if s.GroupBurst != 0 {
+		m.GroupBurst = s.GroupBurst
+		m.HasGroupBurst = true
+	}
+	if s.GroupMaxWaiting != 0 {
+		m.GroupMaxWaiting = s.GroupMaxWaiting
+		m.HasGroupMaxWaiting = true
+	}
 }
 
 // FromQueueInfoReply copies the fields that m has.
@@ -570,6 +595,12 @@ func (s *PolicySettings) FromQueueInfoReply(m *wire.QueueInfoReply) {
 	}
 	if m.HasEndings {
 		s.Endings = m.Endings
+	}
+	if m.HasGroupBurst {
+		s.GroupBurst = m.GroupBurst
+	}
+	if m.HasGroupMaxWaiting {
+		s.GroupMaxWaiting = m.GroupMaxWaiting
 	}
 }
 
@@ -624,6 +655,14 @@ func (s *PolicySettings) ToQueueInfoReply(m *wire.QueueInfoReply) {
 		m.Endings = s.Endings
 		m.HasEndings = true
 	}
+	if s.GroupBurst != 0 {
+		m.GroupBurst = s.GroupBurst
+		m.HasGroupBurst = true
+	}
+	if s.GroupMaxWaiting != 0 {
+		m.GroupMaxWaiting = s.GroupMaxWaiting
+		m.HasGroupMaxWaiting = true
+	}
 }
 
 // RestrictQueueInfoReply removes the trailing fields whose capability a session does not want.
@@ -648,14 +687,26 @@ func RestrictQueueInfoReply(m *wire.QueueInfoReply, wants func(wire.Capabilities
 	m.HasSuspended = m.HasSuspended && wants(wire.CapFlows)
 	m.HasWaitingForRoom = m.HasWaitingForRoom && wants(wire.CapFlowScope)
 	m.HasRoomCause = m.HasRoomCause && wants(wire.CapFlowScope)
+	m.HasGroupBurst = m.HasGroupBurst && wants(wire.CapJobStates)
+	m.HasGroupMaxWaiting = m.HasGroupMaxWaiting && wants(wire.CapJobStates)
 }
 
 // FromQueueStoredPolicy copies the fields that m has.
 func (s *PolicySettings) FromQueueStoredPolicy(m *wire.QueueStoredPolicy) {
+	if m.HasGroupBurst {
+		s.GroupBurst = m.GroupBurst
+	}
+	if m.HasGroupMaxWaiting {
+		s.GroupMaxWaiting = m.GroupMaxWaiting
+	}
 }
 
 // ToQueueStoredPolicy overwrites the fields that m shares with the set.
 func (s *PolicySettings) ToQueueStoredPolicy(m *wire.QueueStoredPolicy) {
+	m.GroupBurst = s.GroupBurst
+	m.HasGroupBurst = s.GroupBurst != 0
+	m.GroupMaxWaiting = s.GroupMaxWaiting
+	m.HasGroupMaxWaiting = s.GroupMaxWaiting != 0
 }
 
 // EntryOfQueueEnqueueRequest returns the job that v sends. Its body still aliases the request.

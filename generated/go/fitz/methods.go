@@ -270,6 +270,9 @@ type QueueMessageInfo struct {
 	// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
 	// the capability job_steering.
 	Priority *int32
+	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+	// fails with conn.unsupported if the broker lacks the capability job_states.
+	Superseded bool
 }
 
 func _decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
@@ -297,6 +300,9 @@ func _decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
 	}
 	if r.HasPriority {
 		v.Priority = decodePresent(r.Priority)
+	}
+	if r.HasSuperseded {
+		v.Superseded = r.Superseded
 	}
 	return v
 }
@@ -548,6 +554,12 @@ type QueueInfo struct {
 	WaitingForRoom *uint64
 	// The limit for which they have waited longest. The broker may leave it unset.
 	RoomCause *string
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate. The broker may leave it unset.
+	GroupBurst *uint32
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+	// children of a job. The broker may leave it unset.
+	GroupMaxWaiting *uint32
 }
 
 func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
@@ -629,6 +641,12 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	if r.HasRoomCause {
 		v.RoomCause = decodePresent(r.RoomCause)
 	}
+	if r.HasGroupBurst {
+		v.GroupBurst = decodePresent(r.GroupBurst)
+	}
+	if r.HasGroupMaxWaiting {
+		v.GroupMaxWaiting = decodePresent(r.GroupMaxWaiting)
+	}
 	return v
 }
 
@@ -664,6 +682,30 @@ var _numbersOfQueueJobState = map[QueueJobState]wire.QueueJobState{
 	QueueJobStateDead:      5,
 	QueueJobStateCompleted: 6,
 	QueueJobStateCancelled: 7,
+}
+
+// QueueJobWait is one cause for which a job waits.
+type QueueJobWait struct {
+	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+	// (queue_wait_cause_bytes_max).
+	Cause string
+	// The ID of the job that it waits for, if there is one. The default is unset.
+	HeldBy *uint64
+	// When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+	// default is unset.
+	NotBefore time.Time
+}
+
+func _decodeQueueJobWait(r wire.QueueJobWait) (v QueueJobWait) {
+	v.Cause = r.Cause
+	if r.HasHeldBy {
+		v.HeldBy = decodePresent(r.HeldBy)
+	}
+	if r.HasNotBefore {
+		v.NotBefore = decodeInstant(r.NotBefore)
+	}
+	return v
 }
 
 // QueueJobRecord is a job as it was at one moment, without its body.
@@ -711,6 +753,13 @@ type QueueJobRecord struct {
 	// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
 	// capability flows.
 	AwaitedStep string
+	// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
+	// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_states.
+	Waits []QueueJobWait
+	// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+	// fails with conn.unsupported if the broker lacks the capability job_states.
+	Superseded bool
 }
 
 func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
@@ -745,6 +794,12 @@ func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
 	}
 	if r.HasAwaitedStep {
 		v.AwaitedStep = r.AwaitedStep
+	}
+	if r.HasWaits {
+		v.Waits = sdk.Convert(r.Waits, func(one wire.QueueJobWait) QueueJobWait { return _decodeQueueJobWait(one) })
+	}
+	if r.HasSuperseded {
+		v.Superseded = r.Superseded
 	}
 	return v
 }
@@ -1931,6 +1986,14 @@ type QueueConfigureOptions struct {
 	// none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The default is unset.
 	// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
 	Endings *string
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
+	// conn.unsupported if the broker lacks the capability job_states.
+	GroupBurst *uint32
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+	// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_states.
+	GroupMaxWaiting *uint32
 }
 
 // Configure changes the given settings of a queue's policy, keeps the others, and returns once that is durable.
@@ -1989,6 +2052,12 @@ func (c *QueueClient) Configure(ctx context.Context, route string, o *QueueConfi
 	}
 	if o.Endings != nil {
 		request.Endings, request.HasEndings = *o.Endings, true
+	}
+	if o.GroupBurst != nil {
+		request.GroupBurst, request.HasGroupBurst = *o.GroupBurst, true
+	}
+	if o.GroupMaxWaiting != nil {
+		request.GroupMaxWaiting, request.HasGroupMaxWaiting = *o.GroupMaxWaiting, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueConfigureReply{})
 }
@@ -2054,9 +2123,9 @@ func (c *QueueClient) Purge(ctx context.Context, route string, o *QueuePurgeOpti
 type QueueGetOptions struct {
 }
 
-// Get returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
-// queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported if
-// the broker lacks the capability job_control.
+// Get returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
+// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+// conn.unsupported if the broker lacks the capability job_control.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //
@@ -2124,9 +2193,9 @@ func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, 
 type QueueGetUniqueOptions struct {
 }
 
-// GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without
-// either, the state is unknown. It needs await access, which write access includes. It fails with conn.unsupported
-// if the broker lacks the capability job_steering.
+// GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that no
+// completed job has superseded. Without either, the state is unknown. It needs await access, which write access
+// includes. It fails with conn.unsupported if the broker lacks the capability job_steering.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //
@@ -2566,6 +2635,49 @@ func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64
 		return v, err
 	}
 	return _decodeQueueSignalReceipt(r), nil
+}
+
+// QueueRetryDeadOptions are the options of RetryDead. Nil and the zero value mean the defaults.
+type QueueRetryDeadOptions struct {
+}
+
+// RetryDead requeues a dead letter at its place in its group, with all its attempts, and returns once that is
+// durable. If it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It
+// fails with conn.unsupported if the broker lacks the capability job_states.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+//
+// route: The queue.
+//
+// messageID: The ID of the dead letter.
+func (c *QueueClient) RetryDead(ctx context.Context, route string, messageID uint64, o *QueueRetryDeadOptions) error {
+	e := encoder{op: &sdk.QueueRetryDeadLetterOperation, route: route}
+	var request wire.QueueRetryDeadLetterRequest
+	request.Route = route
+	request.MessageID = messageID
+	return c.ask(ctx, &e, &request, &wire.QueueRetryDeadLetterReply{})
+}
+
+// QueueDropDeadOptions are the options of DropDead. Nil and the zero value mean the defaults.
+type QueueDropDeadOptions struct {
+}
+
+// DropDead removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+// conn.unsupported if the broker lacks the capability job_states.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.message_not_dead, queue.backend_error.
+//
+// route: The queue.
+//
+// messageID: The ID of the dead letter.
+func (c *QueueClient) DropDead(ctx context.Context, route string, messageID uint64, o *QueueDropDeadOptions) error {
+	e := encoder{op: &sdk.QueueDropDeadLetterOperation, route: route}
+	var request wire.QueueDropDeadLetterRequest
+	request.Route = route
+	request.MessageID = messageID
+	return c.ask(ctx, &e, &request, &wire.QueueDropDeadLetterReply{})
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.

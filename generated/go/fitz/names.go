@@ -58,6 +58,8 @@ const (
 	CodeQueueSubscriptionLimit             Code = "queue.subscription_limit"              // too many subscriptions in this session
 	CodeQueueSequenceGap                   Code = "queue.sequence_gap"                    // the sequence is not the key's next one, or the key has expired
 	CodeQueueMessageNotWaiting             Code = "queue.message_not_waiting"             // the message is reserved or a dead letter
+	CodeQueueMessageNotDead                Code = "queue.message_not_dead"                // the job is not a dead letter
+	CodeQueueRetryBlocked                  Code = "queue.retry_blocked"                   // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
 	CodeLeaseHeld                          Code = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = "lease.expired"                         // RENEW after expiry
@@ -350,6 +352,8 @@ const (
 	OpQueueSteps           = "queue.steps"            // Read one page of a job's steps.
 	OpQueueStepJobs        = "queue.step_jobs"        // Read one page of the jobs of a step.
 	OpQueueSignal          = "queue.signal"           // Give a value to a job's next wait with a name.
+	OpQueueRetryDead       = "queue.retry_dead"       // Requeue one dead letter.
+	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.
@@ -493,6 +497,8 @@ var (
 	ErrQueueSubscriptionLimit             error = sentinel(CodeQueueSubscriptionLimit)
 	ErrQueueSequenceGap                   error = sentinel(CodeQueueSequenceGap)
 	ErrQueueMessageNotWaiting             error = sentinel(CodeQueueMessageNotWaiting)
+	ErrQueueMessageNotDead                error = sentinel(CodeQueueMessageNotDead)
+	ErrQueueRetryBlocked                  error = sentinel(CodeQueueRetryBlocked)
 	ErrLeaseHeld                          error = sentinel(CodeLeaseHeld)
 	ErrLeaseInvalidFence                  error = sentinel(CodeLeaseInvalidFence)
 	ErrLeaseExpired                       error = sentinel(CodeLeaseExpired)

@@ -350,6 +350,18 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.QueueSignalRequest{},
 		},
 		{
+			Operation: &QueueRetryDeadLetterOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_dead, queue.retry_blocked, queue.backend_error.",
+			Reply:     new(wire.QueueRetryDeadLetterReply),
+			Request:   &wire.QueueRetryDeadLetterRequest{},
+		},
+		{
+			Operation: &QueueDropDeadLetterOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_dead, queue.backend_error.",
+			Reply:     new(wire.QueueDropDeadLetterReply),
+			Request:   &wire.QueueDropDeadLetterRequest{},
+		},
+		{
 			Operation: &StreamBeginOperation,
 			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt.",
 			Reply:     new(wire.StreamBeginReply),

@@ -432,6 +432,12 @@ var QueueConfigureOperation = Operation{
 		if m.(*wire.QueueConfigureRequest).HasEndings {
 			needs |= wire.CapJobSteering
 		}
+		if m.(*wire.QueueConfigureRequest).HasGroupBurst {
+			needs |= wire.CapJobStates
+		}
+		if m.(*wire.QueueConfigureRequest).HasGroupMaxWaiting {
+			needs |= wire.CapJobStates
+		}
 		return needs
 	},
 	Type: wire.TypeQueueConfigure,
@@ -500,7 +506,7 @@ var QueueGetOperation = Operation{
 }
 
 // QueueGet: read the record of a job. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
-// storage.corrupt.
+// storage.corrupt.
 func QueueGet(ctx context.Context, c Caller, request *wire.QueueGetRequest) (reply wire.QueueGetReply, err error) {
 	err = c.Exchange(ctx, &QueueGetOperation, request.Route, request, &reply)
 	return reply, err
@@ -889,6 +895,44 @@ var QueueSignalOperation = Operation{
 // queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error.
 func QueueSignal(ctx context.Context, c Caller, request *wire.QueueSignalRequest) (reply wire.QueueSignalReply, err error) {
 	err = c.Exchange(ctx, &QueueSignalOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueRetryDeadLetterOperation is what is known of QueueRetryDeadLetter.
+var QueueRetryDeadLetterOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.retry_dead",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobStates
+		return needs
+	},
+	Type: wire.TypeQueueRetryDeadLetter,
+}
+
+// QueueRetryDeadLetter: requeue one dead letter. The broker may reject it with queue.bad_request, queue.unauthorized,
+// queue.full, queue.message_not_found, queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+func QueueRetryDeadLetter(ctx context.Context, c Caller, request *wire.QueueRetryDeadLetterRequest) (reply wire.QueueRetryDeadLetterReply, err error) {
+	err = c.Exchange(ctx, &QueueRetryDeadLetterOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueDropDeadLetterOperation is what is known of QueueDropDeadLetter.
+var QueueDropDeadLetterOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.drop_dead",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobStates
+		return needs
+	},
+	Type: wire.TypeQueueDropDeadLetter,
+}
+
+// QueueDropDeadLetter: remove one dead letter. The broker may reject it with queue.bad_request, queue.unauthorized,
+// queue.full, queue.message_not_found, queue.message_not_dead, queue.backend_error.
+func QueueDropDeadLetter(ctx context.Context, c Caller, request *wire.QueueDropDeadLetterRequest) (reply wire.QueueDropDeadLetterReply, err error) {
+	err = c.Exchange(ctx, &QueueDropDeadLetterOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -61,6 +61,8 @@ const (
 	CodeQueueSubscriptionLimit             = "queue.subscription_limit"              // too many subscriptions in this session
 	CodeQueueSequenceGap                   = "queue.sequence_gap"                    // the sequence is not the key's next one, or the key has expired
 	CodeQueueMessageNotWaiting             = "queue.message_not_waiting"             // the message is reserved or a dead letter
+	CodeQueueMessageNotDead                = "queue.message_not_dead"                // the job is not a dead letter
+	CodeQueueRetryBlocked                  = "queue.retry_blocked"                   // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
 	CodeLeaseHeld                          = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       = "lease.expired"                         // RENEW after expiry
@@ -353,6 +355,8 @@ const (
 	OpQueueSteps           = "queue.steps"            // Read one page of a job's steps.
 	OpQueueStepJobs        = "queue.step_jobs"        // Read one page of the jobs of a step.
 	OpQueueSignal          = "queue.signal"           // Give a value to a job's next wait with a name.
+	OpQueueRetryDead       = "queue.retry_dead"       // Requeue one dead letter.
+	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.
@@ -542,6 +546,8 @@ var CodeClasses = map[string]string{
 	CodeQueueSubscriptionLimit:             ClassSubscriptionLimit,
 	CodeQueueSequenceGap:                   ClassQueueError,
 	CodeQueueMessageNotWaiting:             ClassQueueError,
+	CodeQueueMessageNotDead:                ClassQueueError,
+	CodeQueueRetryBlocked:                  ClassQueueError,
 	CodeLeaseHeld:                          ClassLeaseHeld,
 	CodeLeaseInvalidFence:                  ClassLeaseFenced,
 	CodeLeaseExpired:                       ClassLeaseExpired,
@@ -689,7 +695,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobStarts | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapConsumerWatch | wire.CapFlowScope | wire.CapFlows | wire.CapJobControl | wire.CapJobEndings | wire.CapJobStarts | wire.CapJobStates | wire.CapJobSteering | wire.CapStreamControl | wire.CapTransfer
 
 // envTLS has the variables that make an address without a scheme mean TLS, separated by spaces.
 const envTLS = "FITZ_CA_FILE FITZ_SERVER_NAME FITZ_CLIENT_CERT"

@@ -76,7 +76,7 @@ const (
 	AdminPathQueues              = "/v1/queues"                // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathQueueDemand         = "/v1/queues/demand"         // how many jobs of the selected queues need a worker now, for an autoscaler. It waits for its turn like a listing
 	AdminPathDeadLetters         = "/v1/queues/dead"           // dead letters with their bodies. One listing runs at a time; others wait for it
-	AdminPathDeadRetry           = "/v1/queues/dead/retry"     // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken
+	AdminPathDeadRetry           = "/v1/queues/dead/retry"     // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken, and for all also one that a completed job has superseded
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"      // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"          // removes every message of a queue, reserved ones too, and the records of its finished jobs
 	AdminPathStreams             = "/v1/streams"               // streams of a family with their offsets. One listing runs at a time; others wait for it
@@ -143,7 +143,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/groups":         {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/job":            {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "recent"}},
 	"/v1/queues/finished":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
-	"/v1/queues/configure":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms", "group_rate", "group_rate_period_ms", "hold_on_dead", "endings"}},
+	"/v1/queues/configure":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms", "group_rate", "group_rate_period_ms", "hold_on_dead", "endings", "group_burst", "group_max_waiting"}},
 	"/v1/queues/cancel":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "ids", "free_slots"}},
 	"/v1/queues/run":            {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/dead/add":       {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},

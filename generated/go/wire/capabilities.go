@@ -78,10 +78,13 @@ const (
 	// CapFlowScope: stored failures of steps, repeated signals, a wait for one of several steps, and a wait that resets a
 	// job's attempts or is ended early.
 	CapFlowScope Capabilities = 1 << 40
+	// CapJobStates: why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and
+	// limit of waiting jobs.
+	CapJobStates Capabilities = 1 << 41
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -105,6 +108,9 @@ func (c Capabilities) Beyond(format uint64) Capabilities {
 	}
 	if format < 14 {
 		later |= CapFlowScope
+	}
+	if format < 14 {
+		later |= CapJobStates
 	}
 	return c & later
 }
@@ -178,6 +184,8 @@ func capabilityName(bit Capabilities) string {
 		return "orderly_close"
 	case CapFlowScope:
 		return "flow_scope"
+	case CapJobStates:
+		return "job_states"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -324,6 +332,8 @@ var Permissions = []Permission{
 	{TypeQueueStepJobs, "queue.step_jobs", "queue", AccessConsume, false},
 	{TypeQueueFailStep, "queue.fail_step", "queue", AccessConsume, false},
 	{TypeQueueSignal, "queue.signal", "queue", AccessConsume, false},
+	{TypeQueueRetryDeadLetter, "queue.retry_dead", "queue", AccessWrite, false},
+	{TypeQueueDropDeadLetter, "queue.drop_dead", "queue", AccessWrite, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},
@@ -507,6 +517,10 @@ var Actions = []Action{
 		{"queue", AccessConsume, "the route", false, false, "", ""}}},
 	{TypeQueueSignal, []string{"queue.signal"}, []Need{
 		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueRetryDeadLetter, []string{"queue.retry_dead"}, []Need{
+		{"queue", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueDropDeadLetter, []string{"queue.drop_dead"}, []Need{
+		{"queue", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},
@@ -613,6 +627,8 @@ var Audits = map[MessageType]Audit{
 	TypeQueueDeadLetter:      {"deletion", "queue.dead_letter", false},
 	TypeQueuePause:           {"policy_change", "queue.pause", false},
 	TypeQueueUnpause:         {"policy_change", "queue.resume", false},
+	TypeQueueRetryDeadLetter: {"change", "queue.retry_dead", false},
+	TypeQueueDropDeadLetter:  {"deletion", "queue.drop_dead", false},
 	TypeStreamDelete:         {"deletion", "stream.delete", false},
 	TypeStreamCreateConsumer: {"definition", "stream.create_consumer", false},
 	TypeStreamUpdateConsumer: {"policy_change", "stream.update_consumer", false},

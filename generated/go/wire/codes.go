@@ -67,6 +67,8 @@ const (
 	CodeQueueSubscriptionLimit             Code = 4011  // too many subscriptions in this session
 	CodeQueueSequenceGap                   Code = 4012  // the sequence is not the key's next one, or the key has expired
 	CodeQueueMessageNotWaiting             Code = 4013  // the message is reserved or a dead letter
+	CodeQueueMessageNotDead                Code = 4014  // the job is not a dead letter
+	CodeQueueRetryBlocked                  Code = 4015  // an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled
 	CodeLeaseHeld                          Code = 5001  // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = 5002  // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = 5003  // RENEW after expiry
@@ -221,6 +223,8 @@ var Codes = []CodeInfo{
 	{Code: CodeQueueSubscriptionLimit, Name: "QUEUE_SUBSCRIPTION_LIMIT", Text: "queue.subscription_limit", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeQueueSequenceGap, Name: "QUEUE_SEQUENCE_GAP", Text: "queue.sequence_gap", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the sequence is not the key's next one, or the key has expired"},
 	{Code: CodeQueueMessageNotWaiting, Name: "QUEUE_MESSAGE_NOT_WAITING", Text: "queue.message_not_waiting", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the message is reserved or a dead letter"},
+	{Code: CodeQueueMessageNotDead, Name: "QUEUE_MESSAGE_NOT_DEAD", Text: "queue.message_not_dead", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job is not a dead letter"},
+	{Code: CodeQueueRetryBlocked, Name: "QUEUE_RETRY_BLOCKED", Text: "queue.retry_blocked", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "an unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled"},
 	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},
 	{Code: CodeLeaseInvalidFence, Name: "LEASE_INVALID_FENCE", Text: "lease.invalid_fence", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "right owner, wrong fencing token"},
 	{Code: CodeLeaseExpired, Name: "LEASE_EXPIRED", Text: "lease.expired", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseExpired", Doc: "RENEW after expiry"},

@@ -216,6 +216,10 @@ var Messages = []MessageLayout{
 	{Type: TypeQueueFailStep, Part: Success, ToClient: true, Name: "QueueFailStepReply", Layout: &layoutQueueFailStepReply, MinSize: QueueFailStepReplyMinSize, MaxSize: QueueFailStepReplyMaxSize, New: newValue[QueueFailStepReply], NewView: newView[QueueFailStepReplyView]},
 	{Type: TypeQueueSignal, Part: Ask, ToBroker: true, Name: "QueueSignalRequest", Layout: &layoutQueueSignalRequest, MinSize: QueueSignalRequestMinSize, MaxSize: QueueSignalRequestMaxSize, New: newValue[QueueSignalRequest], NewView: newView[QueueSignalRequestView]},
 	{Type: TypeQueueSignal, Part: Success, ToClient: true, Name: "QueueSignalReply", Layout: &layoutQueueSignalReply, MinSize: QueueSignalReplyMinSize, MaxSize: QueueSignalReplyMaxSize, New: newValue[QueueSignalReply], NewView: newView[QueueSignalReplyView]},
+	{Type: TypeQueueRetryDeadLetter, Part: Ask, ToBroker: true, Name: "QueueRetryDeadLetterRequest", Layout: &layoutQueueRetryDeadLetterRequest, MinSize: QueueRetryDeadLetterRequestMinSize, MaxSize: QueueRetryDeadLetterRequestMaxSize, New: newValue[QueueRetryDeadLetterRequest], NewView: newView[QueueRetryDeadLetterRequestView]},
+	{Type: TypeQueueRetryDeadLetter, Part: Success, ToClient: true, Name: "QueueRetryDeadLetterReply", Layout: &layoutQueueRetryDeadLetterReply, MinSize: QueueRetryDeadLetterReplyMinSize, MaxSize: QueueRetryDeadLetterReplyMaxSize, New: newValue[QueueRetryDeadLetterReply], NewView: newView[QueueRetryDeadLetterReplyView]},
+	{Type: TypeQueueDropDeadLetter, Part: Ask, ToBroker: true, Name: "QueueDropDeadLetterRequest", Layout: &layoutQueueDropDeadLetterRequest, MinSize: QueueDropDeadLetterRequestMinSize, MaxSize: QueueDropDeadLetterRequestMaxSize, New: newValue[QueueDropDeadLetterRequest], NewView: newView[QueueDropDeadLetterRequestView]},
+	{Type: TypeQueueDropDeadLetter, Part: Success, ToClient: true, Name: "QueueDropDeadLetterReply", Layout: &layoutQueueDropDeadLetterReply, MinSize: QueueDropDeadLetterReplyMinSize, MaxSize: QueueDropDeadLetterReplyMaxSize, New: newValue[QueueDropDeadLetterReply], NewView: newView[QueueDropDeadLetterReplyView]},
 	{Type: TypeQueueNotify, Part: Alone, ToClient: true, Name: "QueueNotify", Layout: &layoutQueueNotify, MinSize: QueueNotifyMinSize, MaxSize: QueueNotifyMaxSize, New: newValue[QueueNotify], NewView: newView[QueueNotifyView]},
 	{Type: TypeQueueRecall, Part: Alone, ToClient: true, Name: "QueueRecall", Layout: &layoutQueueRecall, MinSize: QueueRecallMinSize, MaxSize: QueueRecallMaxSize, New: newValue[QueueRecall], NewView: newView[QueueRecallView]},
 	{Type: TypeStreamBegin, Part: Ask, ToBroker: true, Name: "StreamBeginRequest", Layout: &layoutStreamBeginRequest, MinSize: StreamBeginRequestMinSize, MaxSize: StreamBeginRequestMaxSize, New: newValue[StreamBeginRequest], NewView: newView[StreamBeginRequestView]},
@@ -333,6 +337,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueuePolicy", Layout: &layoutQueuePolicy, MinSize: QueuePolicyMinSize, MaxSize: QueuePolicyMaxSize, New: newValue[QueuePolicy], NewView: newView[QueuePolicyView]},
 	{Part: Inner, Name: "QueueParent", Layout: &layoutQueueParent, MinSize: QueueParentMinSize, MaxSize: QueueParentMaxSize, New: newValue[QueueParent], NewView: newView[QueueParentView]},
 	{Part: Inner, Name: "QueueJobRecord", Layout: &layoutQueueJobRecord, MinSize: QueueJobRecordMinSize, MaxSize: QueueJobRecordMaxSize, New: newValue[QueueJobRecord], NewView: newView[QueueJobRecordView]},
+	{Part: Inner, Name: "QueueJobWait", Layout: &layoutQueueJobWait, MinSize: QueueJobWaitMinSize, MaxSize: QueueJobWaitMaxSize, New: newValue[QueueJobWait], NewView: newView[QueueJobWaitView]},
 	{Part: Inner, Name: "QueueStall", Layout: &layoutQueueStall, MinSize: QueueStallMinSize, MaxSize: QueueStallMaxSize, New: newValue[QueueStall], NewView: newView[QueueStallView]},
 	{Part: Inner, Name: "QueueHeldSlot", Layout: &layoutQueueHeldSlot, MinSize: QueueHeldSlotMinSize, MaxSize: QueueHeldSlotMaxSize, New: newValue[QueueHeldSlot], NewView: newView[QueueHeldSlotView]},
 	{Part: Inner, Name: "QueueStoppedGroup", Layout: &layoutQueueStoppedGroup, MinSize: QueueStoppedGroupMinSize, MaxSize: QueueStoppedGroupMaxSize, New: newValue[QueueStoppedGroup], NewView: newView[QueueStoppedGroupView]},
@@ -348,6 +353,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueSettlementJobEndings", Layout: &layoutQueueSettlementJobEndings, MinSize: QueueSettlementJobEndingsMinSize, MaxSize: QueueSettlementJobEndingsMaxSize, New: newValue[QueueSettlementJobEndings], NewView: newView[QueueSettlementJobEndingsView]},
 	{Part: Inner, Name: "QueueSettlementJobSteering", Layout: &layoutQueueSettlementJobSteering, MinSize: QueueSettlementJobSteeringMinSize, MaxSize: QueueSettlementJobSteeringMaxSize, New: newValue[QueueSettlementJobSteering], NewView: newView[QueueSettlementJobSteeringView]},
 	{Part: Inner, Name: "QueueMessageInfoJobSteering", Layout: &layoutQueueMessageInfoJobSteering, MinSize: QueueMessageInfoJobSteeringMinSize, MaxSize: QueueMessageInfoJobSteeringMaxSize, New: newValue[QueueMessageInfoJobSteering], NewView: newView[QueueMessageInfoJobSteeringView]},
+	{Part: Inner, Name: "QueueMessageInfoJobStates", Layout: &layoutQueueMessageInfoJobStates, MinSize: QueueMessageInfoJobStatesMinSize, MaxSize: QueueMessageInfoJobStatesMaxSize, New: newValue[QueueMessageInfoJobStates], NewView: newView[QueueMessageInfoJobStatesView]},
 	{Part: Inner, Name: "QueueStepFlowScope", Layout: &layoutQueueStepFlowScope, MinSize: QueueStepFlowScopeMinSize, MaxSize: QueueStepFlowScopeMaxSize, New: newValue[QueueStepFlowScope], NewView: newView[QueueStepFlowScopeView]},
 	{Part: Inner, Name: "StreamEntry", Layout: &layoutStreamEntry, MinSize: StreamEntryMinSize, MaxSize: StreamEntryMaxSize, New: newValue[StreamEntry], NewView: newView[StreamEntryView]},
 	{Part: Inner, Name: "StreamPageItem", Layout: &layoutStreamPageItem, MinSize: StreamPageItemMinSize, MaxSize: StreamPageItemMaxSize, New: newValue[StreamPageItem], NewView: newView[StreamPageItemView]},
@@ -453,6 +459,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapFlows), Name: "flows"},
 	{Number: uint64(CapOrderlyClose), Name: "orderly_close"},
 	{Number: uint64(CapFlowScope), Name: "flow_scope"},
+	{Number: uint64(CapJobStates), Name: "job_states"},
 }
 
 // codeNames are the error codes.
@@ -511,6 +518,8 @@ var codeNames = []codec.Name{
 	{Number: uint64(CodeQueueSubscriptionLimit), Name: "QUEUE_SUBSCRIPTION_LIMIT"},
 	{Number: uint64(CodeQueueSequenceGap), Name: "QUEUE_SEQUENCE_GAP"},
 	{Number: uint64(CodeQueueMessageNotWaiting), Name: "QUEUE_MESSAGE_NOT_WAITING"},
+	{Number: uint64(CodeQueueMessageNotDead), Name: "QUEUE_MESSAGE_NOT_DEAD"},
+	{Number: uint64(CodeQueueRetryBlocked), Name: "QUEUE_RETRY_BLOCKED"},
 	{Number: uint64(CodeLeaseHeld), Name: "LEASE_HELD"},
 	{Number: uint64(CodeLeaseInvalidFence), Name: "LEASE_INVALID_FENCE"},
 	{Number: uint64(CodeLeaseExpired), Name: "LEASE_EXPIRED"},

@@ -1107,6 +1107,10 @@ type QueueMessageInfo struct {
 	// Its priority, unless that is 0; on the wire only with HasPriority and only in the carrier of a list.
 	Priority    int32
 	HasPriority bool
+	// Whether it is a dead letter, and a newer job with its unique key has completed; on the wire only with HasSuperseded
+	// and only in the carrier of a list.
+	Superseded    bool
+	HasSuperseded bool
 }
 
 // Sizes of a QueueMessageInfo on the wire, in bytes. The largest is derived from the bounds.
@@ -1153,25 +1157,27 @@ func (m *QueueMessageInfo) write(w *codec.Writer) {
 
 // QueueMessageInfoView is a QueueMessageInfo whose text, bytes and lists alias the value that it was read from.
 type QueueMessageInfoView struct {
-	ID          uint64
-	State       QueueMessageState
-	Attempts    uint32
-	SentAt      uint64
-	ReadyAt     uint64
-	HasReadyAt  bool
-	Headers     QueueHeaderList
-	LastError   []byte
-	Size        uint32
-	Body        []byte
-	HasBody     bool
-	Blocked     bool
-	HasBlocked  bool
-	Group       []byte
-	HasGroup    bool
-	Unique      []byte
-	HasUnique   bool
-	Priority    int32
-	HasPriority bool
+	ID            uint64
+	State         QueueMessageState
+	Attempts      uint32
+	SentAt        uint64
+	ReadyAt       uint64
+	HasReadyAt    bool
+	Headers       QueueHeaderList
+	LastError     []byte
+	Size          uint32
+	Body          []byte
+	HasBody       bool
+	Blocked       bool
+	HasBlocked    bool
+	Group         []byte
+	HasGroup      bool
+	Unique        []byte
+	HasUnique     bool
+	Priority      int32
+	HasPriority   bool
+	Superseded    bool
+	HasSuperseded bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1186,25 +1192,27 @@ func (v *QueueMessageInfoView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueMessageInfoView) Owned() QueueMessageInfo {
 	return QueueMessageInfo{
-		ID:          v.ID,
-		State:       v.State,
-		Attempts:    v.Attempts,
-		SentAt:      v.SentAt,
-		ReadyAt:     v.ReadyAt,
-		HasReadyAt:  v.HasReadyAt,
-		Headers:     v.Headers.Owned(),
-		LastError:   string(v.LastError),
-		Size:        v.Size,
-		Body:        append([]byte(nil), v.Body...),
-		HasBody:     v.HasBody,
-		Blocked:     v.Blocked,
-		HasBlocked:  v.HasBlocked,
-		Group:       string(v.Group),
-		HasGroup:    v.HasGroup,
-		Unique:      string(v.Unique),
-		HasUnique:   v.HasUnique,
-		Priority:    v.Priority,
-		HasPriority: v.HasPriority,
+		ID:            v.ID,
+		State:         v.State,
+		Attempts:      v.Attempts,
+		SentAt:        v.SentAt,
+		ReadyAt:       v.ReadyAt,
+		HasReadyAt:    v.HasReadyAt,
+		Headers:       v.Headers.Owned(),
+		LastError:     string(v.LastError),
+		Size:          v.Size,
+		Body:          append([]byte(nil), v.Body...),
+		HasBody:       v.HasBody,
+		Blocked:       v.Blocked,
+		HasBlocked:    v.HasBlocked,
+		Group:         string(v.Group),
+		HasGroup:      v.HasGroup,
+		Unique:        string(v.Unique),
+		HasUnique:     v.HasUnique,
+		Priority:      v.Priority,
+		HasPriority:   v.HasPriority,
+		Superseded:    v.Superseded,
+		HasSuperseded: v.HasSuperseded,
 	}
 }
 
@@ -1601,12 +1609,19 @@ type QueueJobRecord struct {
 	// the wire only with HasAwaitedStep.
 	AwaitedStep    string
 	HasAwaitedStep bool
+	// Every cause for which it waits. A job that has been ready for less than a second may have none; at most
+	// queue_wait_causes_max items, at most queue_waits_bytes_max bytes, on the wire only with HasWaits.
+	Waits    []QueueJobWait
+	HasWaits bool
+	// Whether it is a dead letter, and a newer job with its unique key has completed; on the wire only with HasSuperseded.
+	Superseded    bool
+	HasSuperseded bool
 }
 
 // Sizes of a QueueJobRecord on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueJobRecordMinSize = 46
-	QueueJobRecordMaxSize = 26345
+	QueueJobRecordMaxSize = 28080
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1655,23 +1670,35 @@ func (m *QueueJobRecord) write(w *codec.Writer) {
 	w.String(&fieldQueueJobRecord_Progress, m.Progress, bounds.QueueProgressBytesMax)
 	w.Bytes(&fieldQueueJobRecord_Result, m.Result, bounds.QueueResultBytesMax)
 	w.Bool(m.ResultDropped)
-	if m.HasParent || m.HasDepth || m.HasAwaitedStep {
+	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
 		w.Bool(m.HasParent)
 	}
 	if m.HasParent {
 		m.Parent.write(w)
 	}
-	if m.HasDepth || m.HasAwaitedStep {
+	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
 		w.Bool(m.HasDepth)
 	}
 	if m.HasDepth {
 		w.U32(m.Depth)
 	}
-	if m.HasAwaitedStep {
+	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded {
 		w.Bool(m.HasAwaitedStep)
 	}
 	if m.HasAwaitedStep {
 		w.String(&fieldQueueJobRecord_AwaitedStep, m.AwaitedStep, bounds.QueueStepNameBytesMax)
+	}
+	if m.HasWaits || m.HasSuperseded {
+		w.Bool(m.HasWaits)
+	}
+	if m.HasWaits {
+		writeQueueJobWaitList(w, &fieldQueueJobRecord_Waits, codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax}, m.Waits)
+	}
+	if m.HasSuperseded {
+		w.Bool(m.HasSuperseded)
+	}
+	if m.HasSuperseded {
+		w.Bool(m.Superseded)
 	}
 }
 
@@ -1702,6 +1729,10 @@ type QueueJobRecordView struct {
 	HasDepth       bool
 	AwaitedStep    []byte
 	HasAwaitedStep bool
+	Waits          QueueJobWaitList
+	HasWaits       bool
+	Superseded     bool
+	HasSuperseded  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1741,6 +1772,10 @@ func (v *QueueJobRecordView) Owned() QueueJobRecord {
 		HasDepth:       v.HasDepth,
 		AwaitedStep:    string(v.AwaitedStep),
 		HasAwaitedStep: v.HasAwaitedStep,
+		Waits:          v.Waits.Owned(),
+		HasWaits:       v.HasWaits,
+		Superseded:     v.Superseded,
+		HasSuperseded:  v.HasSuperseded,
 	}
 }
 
@@ -1786,6 +1821,106 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 	}
 	if v.HasAwaitedStep {
 		v.AwaitedStep = r.String(&fieldQueueJobRecord_AwaitedStep, bounds.QueueStepNameBytesMax)
+	}
+	if r.More() {
+		v.HasWaits = r.Bool(&fieldQueueJobRecord_Waits)
+	}
+	if v.HasWaits {
+		v.Waits.read(r, &fieldQueueJobRecord_Waits, codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax})
+	}
+	if r.More() {
+		v.HasSuperseded = r.Bool(&fieldQueueJobRecord_Superseded)
+	}
+	if v.HasSuperseded {
+		v.Superseded = r.Bool(&fieldQueueJobRecord_Superseded)
+	}
+}
+
+// QueueJobWait is a part of other values. One cause for which a job waits.
+type QueueJobWait struct {
+	// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+	// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+	// queue_wait_cause_bytes_max bytes.
+	Cause string
+	// The ID of the job that it waits for, if there is one; on the wire only with HasHeldBy.
+	HeldBy    uint64
+	HasHeldBy bool
+	// When this cause ends, if that is known. The job may then wait for another; on the wire only with HasNotBefore.
+	NotBefore    uint64
+	HasNotBefore bool
+}
+
+// Sizes of a QueueJobWait on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueJobWaitMinSize = 6
+	QueueJobWaitMaxSize = 54
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueJobWait) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueJobWait)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueJobWait) DecodeValue(value []byte) error {
+	var v QueueJobWaitView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueJobWait) write(w *codec.Writer) {
+	w.String(&fieldQueueJobWait_Cause, m.Cause, bounds.QueueWaitCauseBytesMax)
+	w.Bool(m.HasHeldBy)
+	if m.HasHeldBy {
+		w.U64(m.HeldBy)
+	}
+	w.Bool(m.HasNotBefore)
+	if m.HasNotBefore {
+		w.U64(m.NotBefore)
+	}
+}
+
+// QueueJobWaitView is a QueueJobWait whose text, bytes and lists alias the value that it was read from.
+type QueueJobWaitView struct {
+	Cause        []byte
+	HeldBy       uint64
+	HasHeldBy    bool
+	NotBefore    uint64
+	HasNotBefore bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueJobWaitView) DecodeValue(value []byte) error {
+	*v = QueueJobWaitView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueJobWait)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueJobWaitView) Owned() QueueJobWait {
+	return QueueJobWait{
+		Cause:        string(v.Cause),
+		HeldBy:       v.HeldBy,
+		HasHeldBy:    v.HasHeldBy,
+		NotBefore:    v.NotBefore,
+		HasNotBefore: v.HasNotBefore,
+	}
+}
+
+func (v *QueueJobWaitView) read(r *codec.Reader) {
+	v.Cause = r.String(&fieldQueueJobWait_Cause, bounds.QueueWaitCauseBytesMax)
+	if v.HasHeldBy = r.Bool(&fieldQueueJobWait_HeldBy); v.HasHeldBy {
+		v.HeldBy = r.U64(&fieldQueueJobWait_HeldBy)
+	}
+	if v.HasNotBefore = r.Bool(&fieldQueueJobWait_NotBefore); v.HasNotBefore {
+		v.NotBefore = r.U64(&fieldQueueJobWait_NotBefore)
 	}
 }
 
@@ -3239,6 +3374,79 @@ func (v *QueueMessageInfoJobSteeringView) read(r *codec.Reader) {
 	}
 	if v.HasPriority = r.Bool(&fieldQueueMessageInfoJobSteering_Priority); v.HasPriority {
 		v.Priority = r.I32(&fieldQueueMessageInfoJobSteering_Priority)
+	}
+}
+
+// QueueMessageInfoJobStates is a part of other values. The fields of one message_info that need job_states.
+type QueueMessageInfoJobStates struct {
+	// The item, from 0.
+	Index uint32
+	// Whether it is a dead letter, and a newer job with its unique key has completed; on the wire only with HasSuperseded.
+	Superseded    bool
+	HasSuperseded bool
+}
+
+// Sizes of a QueueMessageInfoJobStates on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueMessageInfoJobStatesMinSize = 5
+	QueueMessageInfoJobStatesMaxSize = 6
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueMessageInfoJobStates) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueMessageInfoJobStates)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueMessageInfoJobStates) DecodeValue(value []byte) error {
+	var v QueueMessageInfoJobStatesView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueMessageInfoJobStates) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasSuperseded)
+	if m.HasSuperseded {
+		w.Bool(m.Superseded)
+	}
+}
+
+// QueueMessageInfoJobStatesView is a QueueMessageInfoJobStates whose text, bytes and lists alias the value that it was
+// read from.
+type QueueMessageInfoJobStatesView struct {
+	Index         uint32
+	Superseded    bool
+	HasSuperseded bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueMessageInfoJobStatesView) DecodeValue(value []byte) error {
+	*v = QueueMessageInfoJobStatesView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueMessageInfoJobStates)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueMessageInfoJobStatesView) Owned() QueueMessageInfoJobStates {
+	return QueueMessageInfoJobStates{
+		Index:         v.Index,
+		Superseded:    v.Superseded,
+		HasSuperseded: v.HasSuperseded,
+	}
+}
+
+func (v *QueueMessageInfoJobStatesView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueMessageInfoJobStates_Index)
+	if v.HasSuperseded = r.Bool(&fieldQueueMessageInfoJobStates_Superseded); v.HasSuperseded {
+		v.Superseded = r.Bool(&fieldQueueMessageInfoJobStates_Superseded)
 	}
 }
 
@@ -5957,16 +6165,23 @@ func (m *QueuePeekReply) DecodeValue(value []byte) error {
 func (m *QueuePeekReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	carrierMessagesJobSteering := countQueueMessageInfoJobSteering(m.Messages)
+	carrierMessagesJobStates := countQueueMessageInfoJobStates(m.Messages)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.U64(m.Next)
 	}
 	writeQueueMessageInfoList(w, &fieldQueuePeekReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
-	if carrierMessagesJobSteering != 0 {
+	if carrierMessagesJobSteering != 0 || carrierMessagesJobStates != 0 {
 		w.Bool(carrierMessagesJobSteering != 0)
 	}
 	if carrierMessagesJobSteering != 0 {
 		writeQueueMessageInfoJobSteeringList(w, &fieldQueuePeekReply_MessagesJobSteering, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages, carrierMessagesJobSteering)
+	}
+	if carrierMessagesJobStates != 0 {
+		w.Bool(carrierMessagesJobStates != 0)
+	}
+	if carrierMessagesJobStates != 0 {
+		writeQueueMessageInfoJobStatesList(w, &fieldQueuePeekReply_MessagesJobStates, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages, carrierMessagesJobStates)
 	}
 }
 
@@ -6007,6 +6222,13 @@ func (v *QueuePeekReplyView) read(r *codec.Reader) {
 		carrier.read(r, &fieldQueuePeekReply_MessagesJobSteering, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 		v.Messages.laterJobSteering = carrier.list
 		r.Carrier(&fieldQueuePeekReply_MessagesJobSteering, start, v.Messages.fitsJobSteering())
+	}
+	if r.More() && r.Bool(&fieldQueuePeekReply_MessagesJobStates) {
+		start := r.Offset()
+		var carrier QueueMessageInfoJobStatesList
+		carrier.read(r, &fieldQueuePeekReply_MessagesJobStates, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Messages.laterJobStates = carrier.list
+		r.Carrier(&fieldQueuePeekReply_MessagesJobStates, start, v.Messages.fitsJobStates())
 	}
 }
 
@@ -6510,12 +6732,20 @@ type QueueConfigureRequest struct {
 	// none. It needs write access to that stream; at most route_bytes_max bytes, on the wire only with HasEndings.
 	Endings    string
 	HasEndings bool
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate; at most queue_rate_max, on the wire only with HasGroupBurst.
+	GroupBurst    uint32
+	HasGroupBurst bool
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+	// of a job; on the wire only with HasGroupMaxWaiting.
+	GroupMaxWaiting    uint32
+	HasGroupMaxWaiting bool
 }
 
 // Sizes of a QueueConfigureRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueConfigureRequestMinSize = 15
-	QueueConfigureRequestMaxSize = 8289
+	QueueConfigureRequestMaxSize = 8299
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -6588,31 +6818,44 @@ func (m *QueueConfigureRequest) write(w *codec.Writer) {
 		w.U64(m.KeepDead)
 		w.Range(&fieldQueueConfigureRequest_KeepDead, m.KeepDead, 0, bounds.QueueKeepMsMax)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 		w.Range(&fieldQueueConfigureRequest_GroupRate, uint64(m.GroupRate), 0, bounds.QueueRateMax)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 		w.Range(&fieldQueueConfigureRequest_GroupRatePeriod, m.GroupRatePeriod, 0, bounds.QueueRatePeriodMsMax)
 	}
-	if m.HasHoldOnDead || m.HasEndings {
+	if m.HasHoldOnDead || m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings {
+	if m.HasEndings || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueConfigureRequest_Endings, m.Endings, bounds.RouteBytesMax)
+	}
+	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupBurst)
+	}
+	if m.HasGroupBurst {
+		w.U32(m.GroupBurst)
+		w.Range(&fieldQueueConfigureRequest_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupMaxWaiting)
+	}
+	if m.HasGroupMaxWaiting {
+		w.U32(m.GroupMaxWaiting)
 	}
 }
 
@@ -6650,6 +6893,10 @@ type QueueConfigureRequestView struct {
 	HasHoldOnDead       bool
 	Endings             []byte
 	HasEndings          bool
+	GroupBurst          uint32
+	HasGroupBurst       bool
+	GroupMaxWaiting     uint32
+	HasGroupMaxWaiting  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -6695,6 +6942,10 @@ func (v *QueueConfigureRequestView) Owned() QueueConfigureRequest {
 		HasHoldOnDead:       v.HasHoldOnDead,
 		Endings:             string(v.Endings),
 		HasEndings:          v.HasEndings,
+		GroupBurst:          v.GroupBurst,
+		HasGroupBurst:       v.HasGroupBurst,
+		GroupMaxWaiting:     v.GroupMaxWaiting,
+		HasGroupMaxWaiting:  v.HasGroupMaxWaiting,
 	}
 }
 
@@ -6765,6 +7016,19 @@ func (v *QueueConfigureRequestView) read(r *codec.Reader) {
 	}
 	if v.HasEndings {
 		v.Endings = r.String(&fieldQueueConfigureRequest_Endings, bounds.RouteBytesMax)
+	}
+	if r.More() {
+		v.HasGroupBurst = r.Bool(&fieldQueueConfigureRequest_GroupBurst)
+	}
+	if v.HasGroupBurst {
+		v.GroupBurst = r.U32(&fieldQueueConfigureRequest_GroupBurst)
+		r.Range(&fieldQueueConfigureRequest_GroupBurst, uint64(v.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if r.More() {
+		v.HasGroupMaxWaiting = r.Bool(&fieldQueueConfigureRequest_GroupMaxWaiting)
+	}
+	if v.HasGroupMaxWaiting {
+		v.GroupMaxWaiting = r.U32(&fieldQueueConfigureRequest_GroupMaxWaiting)
 	}
 }
 
@@ -6978,12 +7242,20 @@ type QueueInfoReply struct {
 	// HasRoomCause.
 	RoomCause    string
 	HasRoomCause bool
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate; at most queue_rate_max, on the wire only with HasGroupBurst.
+	GroupBurst    uint32
+	HasGroupBurst bool
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+	// of a job; on the wire only with HasGroupMaxWaiting.
+	GroupMaxWaiting    uint32
+	HasGroupMaxWaiting bool
 }
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueInfoReplyMinSize = 122
-	QueueInfoReplyMaxSize = 18774
+	QueueInfoReplyMaxSize = 18784
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7027,125 +7299,138 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	if m.HasHeldFor {
 		w.U64(m.HeldFor)
 	}
-	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasOldest || m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasOldest)
 	}
 	if m.HasOldest {
 		w.U64(m.Oldest)
 	}
-	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasReadyStall || m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasReadyStall)
 	}
 	if m.HasReadyStall {
 		m.ReadyStall.write(w)
 	}
-	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasBlockedStall || m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasBlockedStall)
 	}
 	if m.HasBlockedStall {
 		m.BlockedStall.write(w)
 	}
-	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasHeldSlots || m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasHeldSlots)
 	}
 	if m.HasHeldSlots {
 		w.U64(m.HeldSlots)
 	}
-	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasHeldSlot || m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasHeldSlot)
 	}
 	if m.HasHeldSlot {
 		m.HeldSlot.write(w)
 	}
-	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasGroupRate || m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasGroupRate)
 	}
 	if m.HasGroupRate {
 		w.U32(m.GroupRate)
 	}
-	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasGroupRatePeriod || m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasGroupRatePeriod)
 	}
 	if m.HasGroupRatePeriod {
 		w.U64(m.GroupRatePeriod)
 	}
-	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasHoldOnDead || m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasHoldOnDead)
 	}
 	if m.HasHoldOnDead {
 		w.Bool(m.HoldOnDead)
 	}
-	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasEndings || m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasEndings)
 	}
 	if m.HasEndings {
 		w.String(&fieldQueueInfoReply_Endings, m.Endings, bounds.RouteBytesMax)
 	}
-	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasPausedUntil || m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasPausedUntil)
 	}
 	if m.HasPausedUntil {
 		w.U64(m.PausedUntil)
 	}
-	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasPausedGroups || m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasPausedGroups)
 	}
 	if m.HasPausedGroups {
 		w.U64(m.PausedGroups)
 	}
-	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasDeadHeldGroups || m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasDeadHeldGroups)
 	}
 	if m.HasDeadHeldGroups {
 		w.U64(m.DeadHeldGroups)
 	}
-	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasRateLimitedGroups || m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasRateLimitedGroups)
 	}
 	if m.HasRateLimitedGroups {
 		w.U64(m.RateLimitedGroups)
 	}
-	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasPendingEndings || m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasPendingEndings)
 	}
 	if m.HasPendingEndings {
 		w.U64(m.PendingEndings)
 	}
-	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasEndingGaps || m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasEndingGaps)
 	}
 	if m.HasEndingGaps {
 		w.U64(m.EndingGaps)
 	}
-	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasEndingGapAt || m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasEndingGapAt)
 	}
 	if m.HasEndingGapAt {
 		w.U64(m.EndingGapAt)
 	}
-	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasEndingGapCause || m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasEndingGapCause)
 	}
 	if m.HasEndingGapCause {
 		w.String(&fieldQueueInfoReply_EndingGapCause, m.EndingGapCause, bounds.QueueReasonBytesMax)
 	}
-	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasSuspended || m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasSuspended)
 	}
 	if m.HasSuspended {
 		w.U64(m.Suspended)
 	}
-	if m.HasWaitingForRoom || m.HasRoomCause {
+	if m.HasWaitingForRoom || m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasWaitingForRoom)
 	}
 	if m.HasWaitingForRoom {
 		w.U64(m.WaitingForRoom)
 	}
-	if m.HasRoomCause {
+	if m.HasRoomCause || m.HasGroupBurst || m.HasGroupMaxWaiting {
 		w.Bool(m.HasRoomCause)
 	}
 	if m.HasRoomCause {
 		w.String(&fieldQueueInfoReply_RoomCause, m.RoomCause, bounds.QueueReasonBytesMax)
+	}
+	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupBurst)
+	}
+	if m.HasGroupBurst {
+		w.U32(m.GroupBurst)
+		w.Range(&fieldQueueInfoReply_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupMaxWaiting)
+	}
+	if m.HasGroupMaxWaiting {
+		w.U32(m.GroupMaxWaiting)
 	}
 }
 
@@ -7206,6 +7491,10 @@ type QueueInfoReplyView struct {
 	HasWaitingForRoom    bool
 	RoomCause            []byte
 	HasRoomCause         bool
+	GroupBurst           uint32
+	HasGroupBurst        bool
+	GroupMaxWaiting      uint32
+	HasGroupMaxWaiting   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -7275,6 +7564,10 @@ func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 		HasWaitingForRoom:    v.HasWaitingForRoom,
 		RoomCause:            string(v.RoomCause),
 		HasRoomCause:         v.HasRoomCause,
+		GroupBurst:           v.GroupBurst,
+		HasGroupBurst:        v.HasGroupBurst,
+		GroupMaxWaiting:      v.GroupMaxWaiting,
+		HasGroupMaxWaiting:   v.HasGroupMaxWaiting,
 	}
 }
 
@@ -7418,6 +7711,19 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	}
 	if v.HasRoomCause {
 		v.RoomCause = r.String(&fieldQueueInfoReply_RoomCause, bounds.QueueReasonBytesMax)
+	}
+	if r.More() {
+		v.HasGroupBurst = r.Bool(&fieldQueueInfoReply_GroupBurst)
+	}
+	if v.HasGroupBurst {
+		v.GroupBurst = r.U32(&fieldQueueInfoReply_GroupBurst)
+		r.Range(&fieldQueueInfoReply_GroupBurst, uint64(v.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if r.More() {
+		v.HasGroupMaxWaiting = r.Bool(&fieldQueueInfoReply_GroupMaxWaiting)
+	}
+	if v.HasGroupMaxWaiting {
+		v.GroupMaxWaiting = r.U32(&fieldQueueInfoReply_GroupMaxWaiting)
 	}
 }
 
@@ -7579,7 +7885,7 @@ func (v *QueuePurgeReplyView) read(r *codec.Reader) {
 
 // QueueGetRequest asks for queue.get (message 221). Read the record of a job.
 //
-// Rules: Q-70.
+// Rules.
 type QueueGetRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -7645,7 +7951,7 @@ func (v *QueueGetRequestView) read(r *codec.Reader) {
 
 // QueueGetReply is the success of queue.get (message 221).
 //
-// Rules: Q-70.
+// Rules.
 type QueueGetReply struct {
 	// The job.
 	Record QueueJobRecord
@@ -7654,7 +7960,7 @@ type QueueGetReply struct {
 // Sizes of a QueueGetReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetReplyMinSize = 47
-	QueueGetReplyMaxSize = 26346
+	QueueGetReplyMaxSize = 28081
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7811,7 +8117,7 @@ type QueueWaitReply struct {
 // Sizes of a QueueWaitReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueWaitReplyMinSize = 47
-	QueueWaitReplyMaxSize = 26346
+	QueueWaitReplyMaxSize = 28081
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -8071,7 +8377,7 @@ type QueueGetUniqueReply struct {
 // Sizes of a QueueGetUniqueReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetUniqueReplyMinSize = 47
-	QueueGetUniqueReplyMaxSize = 26346
+	QueueGetUniqueReplyMaxSize = 28081
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10557,6 +10863,248 @@ func (v *QueueSignalReplyView) read(r *codec.Reader) {
 	v.Duplicate = r.Bool(&fieldQueueSignalReply_Duplicate)
 }
 
+// QueueRetryDeadLetterRequest asks for queue.retry_dead_letter (message 262). Requeue one dead letter.
+//
+// Rules: Q-186.
+type QueueRetryDeadLetterRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the dead letter.
+	MessageID uint64
+}
+
+// Sizes of a QueueRetryDeadLetterRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRetryDeadLetterRequestMinSize = 12
+	QueueRetryDeadLetterRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRetryDeadLetterRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueRetryDeadLetterRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRetryDeadLetterRequest) DecodeValue(value []byte) error {
+	var v QueueRetryDeadLetterRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRetryDeadLetterRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueRetryDeadLetterRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueRetryDeadLetterRequestView is a QueueRetryDeadLetterRequest whose text, bytes and lists alias the value that it
+// was read from.
+type QueueRetryDeadLetterRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRetryDeadLetterRequestView) DecodeValue(value []byte) error {
+	*v = QueueRetryDeadLetterRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueRetryDeadLetterRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRetryDeadLetterRequestView) Owned() QueueRetryDeadLetterRequest {
+	return QueueRetryDeadLetterRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueRetryDeadLetterRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueRetryDeadLetterRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRetryDeadLetterRequest_MessageID)
+}
+
+// QueueRetryDeadLetterReply is the success of queue.retry_dead_letter (message 262).
+//
+// Rules: Q-186.
+type QueueRetryDeadLetterReply struct{}
+
+// Sizes of a QueueRetryDeadLetterReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRetryDeadLetterReplyMinSize = 1
+	QueueRetryDeadLetterReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRetryDeadLetterReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueRetryDeadLetterReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRetryDeadLetterReply) DecodeValue(value []byte) error {
+	var v QueueRetryDeadLetterReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueRetryDeadLetterReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueRetryDeadLetterReplyView is a QueueRetryDeadLetterReply whose text, bytes and lists alias the value that it was
+// read from.
+type QueueRetryDeadLetterReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRetryDeadLetterReplyView) DecodeValue(value []byte) error {
+	*v = QueueRetryDeadLetterReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueRetryDeadLetterReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRetryDeadLetterReplyView) Owned() QueueRetryDeadLetterReply {
+	return QueueRetryDeadLetterReply{}
+}
+
+func (*QueueRetryDeadLetterReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueRetryDeadLetterReply, uint64(r.U8(&statusQueueRetryDeadLetterReply)), statusSuccess)
+}
+
+// QueueDropDeadLetterRequest asks for queue.drop_dead_letter (message 263). Remove one dead letter.
+//
+// Rules: Q-186.
+type QueueDropDeadLetterRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the dead letter.
+	MessageID uint64
+}
+
+// Sizes of a QueueDropDeadLetterRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDropDeadLetterRequestMinSize = 12
+	QueueDropDeadLetterRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDropDeadLetterRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueDropDeadLetterRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDropDeadLetterRequest) DecodeValue(value []byte) error {
+	var v QueueDropDeadLetterRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDropDeadLetterRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueDropDeadLetterRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueDropDeadLetterRequestView is a QueueDropDeadLetterRequest whose text, bytes and lists alias the value that it
+// was read from.
+type QueueDropDeadLetterRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDropDeadLetterRequestView) DecodeValue(value []byte) error {
+	*v = QueueDropDeadLetterRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueDropDeadLetterRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDropDeadLetterRequestView) Owned() QueueDropDeadLetterRequest {
+	return QueueDropDeadLetterRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueDropDeadLetterRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueDropDeadLetterRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueDropDeadLetterRequest_MessageID)
+}
+
+// QueueDropDeadLetterReply is the success of queue.drop_dead_letter (message 263).
+//
+// Rules: Q-186.
+type QueueDropDeadLetterReply struct{}
+
+// Sizes of a QueueDropDeadLetterReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDropDeadLetterReplyMinSize = 1
+	QueueDropDeadLetterReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDropDeadLetterReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDropDeadLetterReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDropDeadLetterReply) DecodeValue(value []byte) error {
+	var v QueueDropDeadLetterReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueDropDeadLetterReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueDropDeadLetterReplyView is a QueueDropDeadLetterReply whose text, bytes and lists alias the value that it was
+// read from.
+type QueueDropDeadLetterReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDropDeadLetterReplyView) DecodeValue(value []byte) error {
+	*v = QueueDropDeadLetterReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDropDeadLetterReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDropDeadLetterReplyView) Owned() QueueDropDeadLetterReply {
+	return QueueDropDeadLetterReply{}
+}
+
+func (*QueueDropDeadLetterReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueDropDeadLetterReply, uint64(r.U8(&statusQueueDropDeadLetterReply)), statusSuccess)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -10737,12 +11285,40 @@ func (v *QueueRecallView) read(r *codec.Reader) {
 }
 
 // QueueStoredJob is a part of other values. The fields of a job's row from data format 14 on.
-type QueueStoredJob struct{}
+type QueueStoredJob struct {
+	// With place_id, the Unix time in milliseconds at which it stands in its group; on the wire only with HasPlaceAt.
+	PlaceAt    uint64
+	HasPlaceAt bool
+	// The ID of the job that first had the place which it has taken; on the wire only with HasPlaceID.
+	PlaceID    uint64
+	HasPlaceID bool
+	// A hash of the route of the schedule that sent it, if it has a group and a unique key; on the wire only with
+	// HasFromSchedule.
+	FromSchedule    uint64
+	HasFromSchedule bool
+	// Whether a newer job has replaced it, so that it is not retried; on the wire only with HasReplaced.
+	Replaced    bool
+	HasReplaced bool
+	// Whether it waits, or waited when it became a dead letter, for a time that a send or a reschedule has chosen; on the
+	// wire only with HasChosenTime.
+	ChosenTime    bool
+	HasChosenTime bool
+	// Whether it is a dead letter, and a newer job with its unique key has completed; on the wire only with HasSuperseded.
+	Superseded    bool
+	HasSuperseded bool
+	// The group of that newer job; at most queue_group_bytes_max bytes, on the wire only with HasCompletedGroup.
+	CompletedGroup    string
+	HasCompletedGroup bool
+	// Whether older dead letters with its unique key are superseded too, and their rows do not say so yet; on the wire only
+	// with HasSupersedesOlder.
+	SupersedesOlder    bool
+	HasSupersedesOlder bool
+}
 
 // Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredJobMinSize = 0
-	QueueStoredJobMaxSize = 0
+	QueueStoredJobMaxSize = 4136
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10762,10 +11338,76 @@ func (m *QueueStoredJob) DecodeValue(value []byte) error {
 	return nil
 }
 
-func (*QueueStoredJob) write(w *codec.Writer) {}
+func (m *QueueStoredJob) write(w *codec.Writer) {
+	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasPlaceAt)
+	}
+	if m.HasPlaceAt {
+		w.U64(m.PlaceAt)
+	}
+	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasPlaceID)
+	}
+	if m.HasPlaceID {
+		w.U64(m.PlaceID)
+	}
+	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasFromSchedule)
+	}
+	if m.HasFromSchedule {
+		w.U64(m.FromSchedule)
+	}
+	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasReplaced)
+	}
+	if m.HasReplaced {
+		w.Bool(m.Replaced)
+	}
+	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasChosenTime)
+	}
+	if m.HasChosenTime {
+		w.Bool(m.ChosenTime)
+	}
+	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasSuperseded)
+	}
+	if m.HasSuperseded {
+		w.Bool(m.Superseded)
+	}
+	if m.HasCompletedGroup || m.HasSupersedesOlder {
+		w.Bool(m.HasCompletedGroup)
+	}
+	if m.HasCompletedGroup {
+		w.String(&fieldQueueStoredJob_CompletedGroup, m.CompletedGroup, bounds.QueueGroupBytesMax)
+	}
+	if m.HasSupersedesOlder {
+		w.Bool(m.HasSupersedesOlder)
+	}
+	if m.HasSupersedesOlder {
+		w.Bool(m.SupersedesOlder)
+	}
+}
 
 // QueueStoredJobView is a QueueStoredJob whose text, bytes and lists alias the value that it was read from.
-type QueueStoredJobView struct{}
+type QueueStoredJobView struct {
+	PlaceAt            uint64
+	HasPlaceAt         bool
+	PlaceID            uint64
+	HasPlaceID         bool
+	FromSchedule       uint64
+	HasFromSchedule    bool
+	Replaced           bool
+	HasReplaced        bool
+	ChosenTime         bool
+	HasChosenTime      bool
+	Superseded         bool
+	HasSuperseded      bool
+	CompletedGroup     []byte
+	HasCompletedGroup  bool
+	SupersedesOlder    bool
+	HasSupersedesOlder bool
+}
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
 // complete.
@@ -10778,19 +11420,109 @@ func (v *QueueStoredJobView) DecodeValue(value []byte) error {
 
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStoredJobView) Owned() QueueStoredJob {
-	return QueueStoredJob{}
+	return QueueStoredJob{
+		PlaceAt:            v.PlaceAt,
+		HasPlaceAt:         v.HasPlaceAt,
+		PlaceID:            v.PlaceID,
+		HasPlaceID:         v.HasPlaceID,
+		FromSchedule:       v.FromSchedule,
+		HasFromSchedule:    v.HasFromSchedule,
+		Replaced:           v.Replaced,
+		HasReplaced:        v.HasReplaced,
+		ChosenTime:         v.ChosenTime,
+		HasChosenTime:      v.HasChosenTime,
+		Superseded:         v.Superseded,
+		HasSuperseded:      v.HasSuperseded,
+		CompletedGroup:     string(v.CompletedGroup),
+		HasCompletedGroup:  v.HasCompletedGroup,
+		SupersedesOlder:    v.SupersedesOlder,
+		HasSupersedesOlder: v.HasSupersedesOlder,
+	}
 }
 
-func (*QueueStoredJobView) read(_ *codec.Reader) {}
+func (v *QueueStoredJobView) read(r *codec.Reader) {
+	if r.More() {
+		v.HasPlaceAt = r.Bool(&fieldQueueStoredJob_PlaceAt)
+	}
+	if v.HasPlaceAt {
+		v.PlaceAt = r.U64(&fieldQueueStoredJob_PlaceAt)
+	}
+	if r.More() {
+		v.HasPlaceID = r.Bool(&fieldQueueStoredJob_PlaceID)
+	}
+	if v.HasPlaceID {
+		v.PlaceID = r.U64(&fieldQueueStoredJob_PlaceID)
+	}
+	if r.More() {
+		v.HasFromSchedule = r.Bool(&fieldQueueStoredJob_FromSchedule)
+	}
+	if v.HasFromSchedule {
+		v.FromSchedule = r.U64(&fieldQueueStoredJob_FromSchedule)
+	}
+	if r.More() {
+		v.HasReplaced = r.Bool(&fieldQueueStoredJob_Replaced)
+	}
+	if v.HasReplaced {
+		v.Replaced = r.Bool(&fieldQueueStoredJob_Replaced)
+	}
+	if r.More() {
+		v.HasChosenTime = r.Bool(&fieldQueueStoredJob_ChosenTime)
+	}
+	if v.HasChosenTime {
+		v.ChosenTime = r.Bool(&fieldQueueStoredJob_ChosenTime)
+	}
+	if r.More() {
+		v.HasSuperseded = r.Bool(&fieldQueueStoredJob_Superseded)
+	}
+	if v.HasSuperseded {
+		v.Superseded = r.Bool(&fieldQueueStoredJob_Superseded)
+	}
+	if r.More() {
+		v.HasCompletedGroup = r.Bool(&fieldQueueStoredJob_CompletedGroup)
+	}
+	if v.HasCompletedGroup {
+		v.CompletedGroup = r.String(&fieldQueueStoredJob_CompletedGroup, bounds.QueueGroupBytesMax)
+	}
+	if r.More() {
+		v.HasSupersedesOlder = r.Bool(&fieldQueueStoredJob_SupersedesOlder)
+	}
+	if v.HasSupersedesOlder {
+		v.SupersedesOlder = r.Bool(&fieldQueueStoredJob_SupersedesOlder)
+	}
+}
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
 func (m *QueueStoredJob) Needs() (needs Capabilities) {
+	if m.HasPlaceAt {
+		needs |= CapJobStates
+	}
+	if m.HasPlaceID {
+		needs |= CapJobStates
+	}
+	if m.HasFromSchedule {
+		needs |= CapJobStates
+	}
+	if m.HasReplaced {
+		needs |= CapJobStates
+	}
+	if m.HasChosenTime {
+		needs |= CapJobStates
+	}
+	if m.HasSuperseded {
+		needs |= CapJobStates
+	}
+	if m.HasCompletedGroup {
+		needs |= CapJobStates
+	}
+	if m.HasSupersedesOlder {
+		needs |= CapJobStates
+	}
 	return needs
 }
 
 // StringBytes returns the length of all its strings.
 func (m *QueueStoredJob) StringBytes() int {
-	return 0
+	return 0 + len(m.CompletedGroup)
 }
 
 // QueueStoredRecord is a part of other values. The fields of a finished job's record from data format 14 on.
@@ -10851,12 +11583,21 @@ func (m *QueueStoredRecord) StringBytes() int {
 }
 
 // QueueStoredPolicy is a part of other values. The fields of a policy's row from data format 14 on.
-type QueueStoredPolicy struct{}
+type QueueStoredPolicy struct {
+	// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+	// deliveries than group_rate; at most queue_rate_max, on the wire only with HasGroupBurst.
+	GroupBurst    uint32
+	HasGroupBurst bool
+	// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+	// of a job; on the wire only with HasGroupMaxWaiting.
+	GroupMaxWaiting    uint32
+	HasGroupMaxWaiting bool
+}
 
 // Sizes of a QueueStoredPolicy on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredPolicyMinSize = 0
-	QueueStoredPolicyMaxSize = 0
+	QueueStoredPolicyMaxSize = 10
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10876,10 +11617,29 @@ func (m *QueueStoredPolicy) DecodeValue(value []byte) error {
 	return nil
 }
 
-func (*QueueStoredPolicy) write(w *codec.Writer) {}
+func (m *QueueStoredPolicy) write(w *codec.Writer) {
+	if m.HasGroupBurst || m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupBurst)
+	}
+	if m.HasGroupBurst {
+		w.U32(m.GroupBurst)
+		w.Range(&fieldQueueStoredPolicy_GroupBurst, uint64(m.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if m.HasGroupMaxWaiting {
+		w.Bool(m.HasGroupMaxWaiting)
+	}
+	if m.HasGroupMaxWaiting {
+		w.U32(m.GroupMaxWaiting)
+	}
+}
 
 // QueueStoredPolicyView is a QueueStoredPolicy whose text, bytes and lists alias the value that it was read from.
-type QueueStoredPolicyView struct{}
+type QueueStoredPolicyView struct {
+	GroupBurst         uint32
+	HasGroupBurst      bool
+	GroupMaxWaiting    uint32
+	HasGroupMaxWaiting bool
+}
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
 // complete.
@@ -10892,13 +11652,38 @@ func (v *QueueStoredPolicyView) DecodeValue(value []byte) error {
 
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStoredPolicyView) Owned() QueueStoredPolicy {
-	return QueueStoredPolicy{}
+	return QueueStoredPolicy{
+		GroupBurst:         v.GroupBurst,
+		HasGroupBurst:      v.HasGroupBurst,
+		GroupMaxWaiting:    v.GroupMaxWaiting,
+		HasGroupMaxWaiting: v.HasGroupMaxWaiting,
+	}
 }
 
-func (*QueueStoredPolicyView) read(_ *codec.Reader) {}
+func (v *QueueStoredPolicyView) read(r *codec.Reader) {
+	if r.More() {
+		v.HasGroupBurst = r.Bool(&fieldQueueStoredPolicy_GroupBurst)
+	}
+	if v.HasGroupBurst {
+		v.GroupBurst = r.U32(&fieldQueueStoredPolicy_GroupBurst)
+		r.Range(&fieldQueueStoredPolicy_GroupBurst, uint64(v.GroupBurst), 0, bounds.QueueRateMax)
+	}
+	if r.More() {
+		v.HasGroupMaxWaiting = r.Bool(&fieldQueueStoredPolicy_GroupMaxWaiting)
+	}
+	if v.HasGroupMaxWaiting {
+		v.GroupMaxWaiting = r.U32(&fieldQueueStoredPolicy_GroupMaxWaiting)
+	}
+}
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
 func (m *QueueStoredPolicy) Needs() (needs Capabilities) {
+	if m.HasGroupBurst {
+		needs |= CapJobStates
+	}
+	if m.HasGroupMaxWaiting {
+		needs |= CapJobStates
+	}
 	return needs
 }
 
@@ -11731,6 +12516,7 @@ func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListS
 type QueueMessageInfoList struct {
 	list             codec.List
 	laterJobSteering codec.List
+	laterJobStates   codec.List
 }
 
 // Len returns the number of elements.
@@ -11743,11 +12529,15 @@ func (l QueueMessageInfoList) All() iter.Seq[QueueMessageInfoView] {
 	return func(yield func(QueueMessageInfoView) bool) {
 		r, walk := l.list.Walk()
 		laterJobSteering := l.laterJobSteering.Elements()
+		laterJobStates := l.laterJobStates.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueMessageInfoView
 			item.read(&r)
 			if laterJobSteering.AtIndex(index) {
 				item.mergeJobSteering(&laterJobSteering)
+			}
+			if laterJobStates.AtIndex(index) {
+				item.mergeJobStates(&laterJobStates)
 			}
 			if !yield(item) {
 				return
@@ -11833,6 +12623,58 @@ func (l *QueueMessageInfoList) fitsJobSteering() bool {
 		}
 	}
 	return !laterJobSteering.More()
+}
+
+// countQueueMessageInfoJobStates returns the number of items that have any of the carrier's fields.
+func countQueueMessageInfoJobStates(items []QueueMessageInfo) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasSuperseded
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueMessageInfoJobStatesList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueMessageInfo, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueMessageInfoJobStates{Index: uint32(i)}
+		from := &items[i]
+		element.Superseded, element.HasSuperseded = from.Superseded, from.HasSuperseded
+		if element.HasSuperseded {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobStates reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueMessageInfoView) mergeJobStates(r *codec.Reader) bool {
+	var item QueueMessageInfoJobStatesView
+	item.read(r)
+	v.Superseded, v.HasSuperseded = item.Superseded, item.HasSuperseded
+	return true
+}
+
+// fitsJobStates reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueMessageInfoList) fitsJobStates() bool {
+	r, walk := l.list.Walk()
+	laterJobStates := l.laterJobStates.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueMessageInfoView
+		item.read(&r)
+		if laterJobStates.AtIndex(index) && !item.mergeJobStates(&laterJobStates) {
+			return false
+		}
+	}
+	return !laterJobStates.More()
 }
 
 func writeQueueMessageInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueMessageInfo) {
@@ -11950,6 +12792,63 @@ func (l *QueueDuplicateList) read(r *codec.Reader, f *codec.Field, shape codec.L
 }
 
 func writeQueueDuplicateList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDuplicate) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueJobWaitList is a list inside a received value. It was checked when it was read.
+type QueueJobWaitList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueJobWaitList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueJobWaitList) All() iter.Seq[QueueJobWaitView] {
+	return func(yield func(QueueJobWaitView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueJobWaitView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueJobWaitList) Owned() []QueueJobWait {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueJobWait, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueJobWaitList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueJobWaitMinSize, shape)
+	for walk.Next(r) {
+		var item QueueJobWaitView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueJobWaitList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueJobWait) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return
@@ -12593,6 +13492,51 @@ func (l *QueueMessageInfoJobSteeringList) read(r *codec.Reader, f *codec.Field, 
 	walk := r.List(f, QueueMessageInfoJobSteeringMinSize, shape)
 	for walk.Next(r) {
 		var item QueueMessageInfoJobSteeringView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueMessageInfoJobStatesList is a list inside a received value. It was checked when it was read.
+type QueueMessageInfoJobStatesList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueMessageInfoJobStatesList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueMessageInfoJobStatesList) All() iter.Seq[QueueMessageInfoJobStatesView] {
+	return func(yield func(QueueMessageInfoJobStatesView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueMessageInfoJobStatesView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueMessageInfoJobStatesList) Owned() []QueueMessageInfoJobStates {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueMessageInfoJobStates, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueMessageInfoJobStatesList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueMessageInfoJobStatesMinSize, shape)
+	for walk.Next(r) {
+		var item QueueMessageInfoJobStatesView
 		item.read(r)
 	}
 	l.list = walk.End(r)

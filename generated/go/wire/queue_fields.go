@@ -137,6 +137,16 @@ var (
 	fieldQueueJobRecord_Parent        = codec.Field{Name: "queue.job_record.parent"}
 	fieldQueueJobRecord_Depth         = codec.Field{Name: "queue.job_record.depth"}
 	fieldQueueJobRecord_AwaitedStep   = codec.Field{Name: "queue.job_record.awaited_step", Bound: "queue_step_name_bytes_max"}
+	fieldQueueJobRecord_Waits         = codec.Field{Name: "queue.job_record.waits", Bound: "queue_wait_causes_max", BytesBound: "queue_waits_bytes_max"}
+	fieldQueueJobRecord_Superseded    = codec.Field{Name: "queue.job_record.superseded"}
+)
+
+// Fields of QueueJobWait as errors name them.
+var (
+	valueQueueJobWait           = codec.Field{Name: "queue.job_wait"}
+	fieldQueueJobWait_Cause     = codec.Field{Name: "queue.job_wait.cause", Bound: "queue_wait_cause_bytes_max"}
+	fieldQueueJobWait_HeldBy    = codec.Field{Name: "queue.job_wait.held_by"}
+	fieldQueueJobWait_NotBefore = codec.Field{Name: "queue.job_wait.not_before"}
 )
 
 // Fields of QueueStall as errors name them.
@@ -277,6 +287,13 @@ var (
 	fieldQueueMessageInfoJobSteering_Group    = codec.Field{Name: "queue.message_info_job_steering.group", Bound: "queue_group_bytes_max"}
 	fieldQueueMessageInfoJobSteering_Unique   = codec.Field{Name: "queue.message_info_job_steering.unique", Bound: "queue_unique_bytes_max"}
 	fieldQueueMessageInfoJobSteering_Priority = codec.Field{Name: "queue.message_info_job_steering.priority"}
+)
+
+// Fields of QueueMessageInfoJobStates as errors name them.
+var (
+	valueQueueMessageInfoJobStates            = codec.Field{Name: "queue.message_info_job_states"}
+	fieldQueueMessageInfoJobStates_Index      = codec.Field{Name: "queue.message_info_job_states.index"}
+	fieldQueueMessageInfoJobStates_Superseded = codec.Field{Name: "queue.message_info_job_states.superseded"}
 )
 
 // Fields of QueueStepFlowScope as errors name them.
@@ -558,6 +575,7 @@ var (
 	fieldQueuePeekReply_Next                = codec.Field{Name: "queue.peek.reply.next", Clause: rulesQueuePeekReply}
 	fieldQueuePeekReply_Messages            = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 	fieldQueuePeekReply_MessagesJobSteering = codec.Field{Name: "queue.peek.reply.messages_job_steering", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
+	fieldQueuePeekReply_MessagesJobStates   = codec.Field{Name: "queue.peek.reply.messages_job_states", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 )
 
 const rulesQueueRemoveRequest = "Q-17, Q-52, Q-86"
@@ -637,6 +655,8 @@ var (
 	fieldQueueConfigureRequest_GroupRatePeriod  = codec.Field{Name: "queue.configure.group_rate_period", Bound: "queue_rate_period_ms_max", Clause: rulesQueueConfigureRequest}
 	fieldQueueConfigureRequest_HoldOnDead       = codec.Field{Name: "queue.configure.hold_on_dead", Clause: rulesQueueConfigureRequest}
 	fieldQueueConfigureRequest_Endings          = codec.Field{Name: "queue.configure.endings", Bound: "route_bytes_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_GroupBurst       = codec.Field{Name: "queue.configure.group_burst", Bound: "queue_rate_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_GroupMaxWaiting  = codec.Field{Name: "queue.configure.group_max_waiting", Clause: rulesQueueConfigureRequest}
 )
 
 const rulesQueueConfigureReply = "Q-60, Q-61, Q-62, Q-105, Q-106, Q-120"
@@ -693,6 +713,8 @@ var (
 	fieldQueueInfoReply_Suspended         = codec.Field{Name: "queue.info.reply.suspended", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_WaitingForRoom    = codec.Field{Name: "queue.info.reply.waiting_for_room", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_RoomCause         = codec.Field{Name: "queue.info.reply.room_cause", Bound: "queue_reason_bytes_max", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_GroupBurst        = codec.Field{Name: "queue.info.reply.group_burst", Bound: "queue_rate_max", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_GroupMaxWaiting   = codec.Field{Name: "queue.info.reply.group_max_waiting", Clause: rulesQueueInfoReply}
 )
 
 const rulesQueuePurgeRequest = "Q-63, Q-86"
@@ -714,7 +736,7 @@ var (
 	fieldQueuePurgeReply_Count = codec.Field{Name: "queue.purge.reply.count", Clause: rulesQueuePurgeReply}
 )
 
-const rulesQueueGetRequest = "Q-70"
+const rulesQueueGetRequest = "Q-70, Q-185"
 
 // Fields of QueueGetRequest as errors name them.
 var (
@@ -723,7 +745,7 @@ var (
 	fieldQueueGetRequest_MessageID = codec.Field{Name: "queue.get.message_id", Clause: rulesQueueGetRequest}
 )
 
-const rulesQueueGetReply = "Q-70"
+const rulesQueueGetReply = "Q-70, Q-185"
 
 // Fields of QueueGetReply as errors name them.
 var (
@@ -1105,6 +1127,40 @@ var (
 	fieldQueueSignalReply_Duplicate = codec.Field{Name: "queue.signal.reply.duplicate", Clause: rulesQueueSignalReply}
 )
 
+const rulesQueueRetryDeadLetterRequest = "Q-186"
+
+// Fields of QueueRetryDeadLetterRequest as errors name them.
+var (
+	valueQueueRetryDeadLetterRequest           = codec.Field{Name: "queue.retry_dead_letter", Clause: rulesQueueRetryDeadLetterRequest}
+	fieldQueueRetryDeadLetterRequest_Route     = codec.Field{Name: "queue.retry_dead_letter.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRetryDeadLetterRequest}
+	fieldQueueRetryDeadLetterRequest_MessageID = codec.Field{Name: "queue.retry_dead_letter.message_id", Clause: rulesQueueRetryDeadLetterRequest}
+)
+
+const rulesQueueRetryDeadLetterReply = "Q-186"
+
+// Fields of QueueRetryDeadLetterReply as errors name them.
+var (
+	valueQueueRetryDeadLetterReply  = codec.Field{Name: "queue.retry_dead_letter.reply", Clause: rulesQueueRetryDeadLetterReply}
+	statusQueueRetryDeadLetterReply = codec.Field{Name: "queue.retry_dead_letter.reply.status", Clause: rulesQueueRetryDeadLetterReply}
+)
+
+const rulesQueueDropDeadLetterRequest = "Q-186"
+
+// Fields of QueueDropDeadLetterRequest as errors name them.
+var (
+	valueQueueDropDeadLetterRequest           = codec.Field{Name: "queue.drop_dead_letter", Clause: rulesQueueDropDeadLetterRequest}
+	fieldQueueDropDeadLetterRequest_Route     = codec.Field{Name: "queue.drop_dead_letter.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueDropDeadLetterRequest}
+	fieldQueueDropDeadLetterRequest_MessageID = codec.Field{Name: "queue.drop_dead_letter.message_id", Clause: rulesQueueDropDeadLetterRequest}
+)
+
+const rulesQueueDropDeadLetterReply = "Q-186"
+
+// Fields of QueueDropDeadLetterReply as errors name them.
+var (
+	valueQueueDropDeadLetterReply  = codec.Field{Name: "queue.drop_dead_letter.reply", Clause: rulesQueueDropDeadLetterReply}
+	statusQueueDropDeadLetterReply = codec.Field{Name: "queue.drop_dead_letter.reply.status", Clause: rulesQueueDropDeadLetterReply}
+)
+
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.
@@ -1128,7 +1184,15 @@ var (
 
 // Fields of QueueStoredJob as errors name them.
 var (
-	valueQueueStoredJob = codec.Field{Name: "queue.stored_job"}
+	valueQueueStoredJob                 = codec.Field{Name: "queue.stored_job"}
+	fieldQueueStoredJob_PlaceAt         = codec.Field{Name: "queue.stored_job.place_at"}
+	fieldQueueStoredJob_PlaceID         = codec.Field{Name: "queue.stored_job.place_id"}
+	fieldQueueStoredJob_FromSchedule    = codec.Field{Name: "queue.stored_job.from_schedule"}
+	fieldQueueStoredJob_Replaced        = codec.Field{Name: "queue.stored_job.replaced"}
+	fieldQueueStoredJob_ChosenTime      = codec.Field{Name: "queue.stored_job.chosen_time"}
+	fieldQueueStoredJob_Superseded      = codec.Field{Name: "queue.stored_job.superseded"}
+	fieldQueueStoredJob_CompletedGroup  = codec.Field{Name: "queue.stored_job.completed_group", Bound: "queue_group_bytes_max"}
+	fieldQueueStoredJob_SupersedesOlder = codec.Field{Name: "queue.stored_job.supersedes_older"}
 )
 
 // Fields of QueueStoredRecord as errors name them.
@@ -1138,5 +1202,7 @@ var (
 
 // Fields of QueueStoredPolicy as errors name them.
 var (
-	valueQueueStoredPolicy = codec.Field{Name: "queue.stored_policy"}
+	valueQueueStoredPolicy                 = codec.Field{Name: "queue.stored_policy"}
+	fieldQueueStoredPolicy_GroupBurst      = codec.Field{Name: "queue.stored_policy.group_burst", Bound: "queue_rate_max"}
+	fieldQueueStoredPolicy_GroupMaxWaiting = codec.Field{Name: "queue.stored_policy.group_max_waiting"}
 )

@@ -627,6 +627,51 @@ var layoutQueueJobRecord = codec.Layout{
 			MaxBytes: bounds.QueueStepNameBytesMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "waits",
+			Field:    &fieldQueueJobRecord_Waits,
+			Type:     codec.TypeList,
+			Doc:      "Every cause for which it waits. A job that has been ready for less than a second may have none.",
+			List:     codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax},
+			Elem:     &codec.LayoutField{Name: "waits", Field: &fieldQueueJobRecord_Waits, Type: codec.TypePart, Doc: "Every cause for which it waits. A job that has been ready for less than a second may have none.", Part: &layoutQueueJobWait},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "superseded",
+			Field:    &fieldQueueJobRecord_Superseded,
+			Type:     codec.TypeBool,
+			Doc:      "Whether it is a dead letter, and a newer job with its unique key has completed.",
+			Presence: codec.TailFlagged,
+		},
+	},
+}
+
+var layoutQueueJobWait = codec.Layout{
+	Name:  "queue.job_wait",
+	Doc:   "One cause for which a job waits.",
+	Value: &valueQueueJobWait,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "cause",
+			Field:    &fieldQueueJobWait_Cause,
+			Type:     codec.TypeString,
+			Doc:      "One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes.",
+			MaxBytes: bounds.QueueWaitCauseBytesMax,
+		},
+		{
+			Name:     "held_by",
+			Field:    &fieldQueueJobWait_HeldBy,
+			Type:     codec.TypeU64,
+			Doc:      "The ID of the job that it waits for, if there is one.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "not_before",
+			Field:    &fieldQueueJobWait_NotBefore,
+			Type:     codec.TypeU64,
+			Doc:      "When this cause ends, if that is known. The job may then wait for another.",
+			Presence: codec.Flagged,
+		},
 	},
 }
 
@@ -1218,6 +1263,27 @@ var layoutQueueMessageInfoJobSteering = codec.Layout{
 			Type:     codec.TypeU32,
 			Doc:      "Its priority, unless that is 0.",
 			Signed:   true,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueMessageInfoJobStates = codec.Layout{
+	Name:  "queue.message_info_job_states",
+	Doc:   "The fields of one message_info that need job_states.",
+	Value: &valueQueueMessageInfoJobStates,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueMessageInfoJobStates_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "superseded",
+			Field:    &fieldQueueMessageInfoJobStates_Superseded,
+			Type:     codec.TypeBool,
+			Doc:      "Whether it is a dead letter, and a newer job with its unique key has completed.",
 			Presence: codec.Flagged,
 		},
 	},
@@ -2316,6 +2382,17 @@ var layoutQueuePeekReply = codec.Layout{
 			Carrier:  true,
 			Extends:  2,
 		},
+		{
+			Name:     "messages_job_states",
+			Field:    &fieldQueuePeekReply_MessagesJobStates,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of messages, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "messages_job_states", Field: &fieldQueuePeekReply_MessagesJobStates, Type: codec.TypePart, Doc: "The later fields of messages, for each item that has any, by rising index.", Part: &layoutQueueMessageInfoJobStates},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
 	},
 }
 
@@ -2611,6 +2688,22 @@ var layoutQueueConfigureRequest = codec.Layout{
 			MaxBytes: bounds.RouteBytesMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "group_burst",
+			Field:    &fieldQueueConfigureRequest_GroupBurst,
+			Type:     codec.TypeU32,
+			Doc:      "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate.",
+			Ranged:   true,
+			Most:     bounds.QueueRateMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "group_max_waiting",
+			Field:    &fieldQueueConfigureRequest_GroupMaxWaiting,
+			Type:     codec.TypeU32,
+			Doc:      "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -2883,6 +2976,22 @@ var layoutQueueInfoReply = codec.Layout{
 			Type:     codec.TypeString,
 			Doc:      "The limit for which they have waited longest.",
 			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "group_burst",
+			Field:    &fieldQueueInfoReply_GroupBurst,
+			Type:     codec.TypeU32,
+			Doc:      "The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more deliveries than group_rate.",
+			Ranged:   true,
+			Most:     bounds.QueueRateMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "group_max_waiting",
+			Field:    &fieldQueueInfoReply_GroupMaxWaiting,
+			Type:     codec.TypeU32,
+			Doc:      "The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children of a job.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -4062,6 +4171,80 @@ var layoutQueueSignalReply = codec.Layout{
 			Field: &fieldQueueSignalReply_Duplicate,
 			Type:  codec.TypeBool,
 			Doc:   "Whether nothing was stored, because the key was already used.",
+		},
+	},
+}
+
+var layoutQueueRetryDeadLetterRequest = codec.Layout{
+	Name:  "queue.retry_dead_letter",
+	Doc:   "Requeue one dead letter.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueRetryDeadLetterRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueRetryDeadLetterRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueRetryDeadLetterRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the dead letter.",
+		},
+	},
+}
+
+var layoutQueueRetryDeadLetterReply = codec.Layout{
+	Name:  "queue.retry_dead_letter.reply",
+	Doc:   "Requeue one dead letter.",
+	Value: &valueQueueRetryDeadLetterReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueRetryDeadLetterReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueDropDeadLetterRequest = codec.Layout{
+	Name:  "queue.drop_dead_letter",
+	Doc:   "Remove one dead letter.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueDropDeadLetterRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueDropDeadLetterRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueDropDeadLetterRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the dead letter.",
+		},
+	},
+}
+
+var layoutQueueDropDeadLetterReply = codec.Layout{
+	Name:  "queue.drop_dead_letter.reply",
+	Doc:   "Remove one dead letter.",
+	Value: &valueQueueDropDeadLetterReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueDropDeadLetterReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
 		},
 	},
 }

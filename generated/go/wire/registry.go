@@ -87,6 +87,8 @@ const (
 	TypeNewToken             MessageType = 249
 	TypeQueueFailStep        MessageType = 260
 	TypeQueueSignal          MessageType = 261
+	TypeQueueRetryDeadLetter MessageType = 262
+	TypeQueueDropDeadLetter  MessageType = 263
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -352,128 +354,132 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[74], true
 	case TypeQueueSignal:
 		return messageTable[75], true
-	case TypeRPCSubscribeWorker:
+	case TypeQueueRetryDeadLetter:
 		return messageTable[76], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeQueueDropDeadLetter:
 		return messageTable[77], true
-	case TypeRPCCall:
+	case TypeRPCSubscribeWorker:
 		return messageTable[78], true
-	case TypeRPCResponse:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[79], true
-	case TypeRPCCancel:
+	case TypeRPCCall:
 		return messageTable[80], true
-	case TypeRPCLifecycle:
+	case TypeRPCResponse:
 		return messageTable[81], true
-	case TypeLeaseAcquire:
+	case TypeRPCCancel:
 		return messageTable[82], true
-	case TypeLeaseRenew:
+	case TypeRPCLifecycle:
 		return messageTable[83], true
-	case TypeLeaseRelease:
+	case TypeLeaseAcquire:
 		return messageTable[84], true
-	case TypeLeaseQuery:
+	case TypeLeaseRenew:
 		return messageTable[85], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseRelease:
 		return messageTable[86], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseQuery:
 		return messageTable[87], true
-	case TypeLeaseNotify:
+	case TypeLeaseSubscribe:
 		return messageTable[88], true
-	case TypeLeaseList:
+	case TypeLeaseUnsubscribe:
 		return messageTable[89], true
-	case TypeLeaseChanged:
+	case TypeLeaseNotify:
 		return messageTable[90], true
-	case TypeNoticePublish:
+	case TypeLeaseList:
 		return messageTable[91], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseChanged:
 		return messageTable[92], true
-	case TypeNoticeUnsubscribe:
+	case TypeNoticePublish:
 		return messageTable[93], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeNoticeSubscribe:
 		return messageTable[94], true
-	case TypeNoticeNotify:
+	case TypeNoticeUnsubscribe:
 		return messageTable[95], true
-	case TypeNoticeLost:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[96], true
-	case TypeStreamBegin:
+	case TypeNoticeNotify:
 		return messageTable[97], true
-	case TypeStreamAppend:
+	case TypeNoticeLost:
 		return messageTable[98], true
-	case TypeStreamCommit:
+	case TypeStreamBegin:
 		return messageTable[99], true
-	case TypeStreamRollback:
+	case TypeStreamAppend:
 		return messageTable[100], true
-	case TypeStreamRead:
+	case TypeStreamCommit:
 		return messageTable[101], true
-	case TypeStreamLast:
+	case TypeStreamRollback:
 		return messageTable[102], true
-	case TypeStreamGetMetadata:
+	case TypeStreamRead:
 		return messageTable[103], true
-	case TypeStreamSubscribe:
+	case TypeStreamLast:
 		return messageTable[104], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[105], true
-	case TypeStreamNotify:
+	case TypeStreamSubscribe:
 		return messageTable[106], true
-	case TypeStreamAppendBatch:
+	case TypeStreamUnsubscribe:
 		return messageTable[107], true
-	case TypeStreamFetch:
+	case TypeStreamNotify:
 		return messageTable[108], true
-	case TypeStreamDelete:
+	case TypeStreamAppendBatch:
 		return messageTable[109], true
-	case TypeStreamBeginWait:
+	case TypeStreamFetch:
 		return messageTable[110], true
-	case TypeStreamLocate:
+	case TypeStreamDelete:
 		return messageTable[111], true
-	case TypeStreamCreateConsumer:
+	case TypeStreamBeginWait:
 		return messageTable[112], true
-	case TypeStreamUpdateConsumer:
+	case TypeStreamLocate:
 		return messageTable[113], true
-	case TypeStreamSeekConsumer:
+	case TypeStreamCreateConsumer:
 		return messageTable[114], true
-	case TypeStreamDeleteConsumer:
+	case TypeStreamUpdateConsumer:
 		return messageTable[115], true
-	case TypeStreamConsumerInfo:
+	case TypeStreamSeekConsumer:
 		return messageTable[116], true
-	case TypeStreamSetRetention:
+	case TypeStreamDeleteConsumer:
 		return messageTable[117], true
-	case TypeStreamWatchConsumer:
+	case TypeStreamConsumerInfo:
 		return messageTable[118], true
-	case TypeScheduleCreate:
+	case TypeStreamSetRetention:
 		return messageTable[119], true
-	case TypeScheduleCancel:
+	case TypeStreamWatchConsumer:
 		return messageTable[120], true
-	case TypeScheduleList:
+	case TypeScheduleCreate:
 		return messageTable[121], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleCancel:
 		return messageTable[122], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleList:
 		return messageTable[123], true
-	case TypeScheduleNotify:
+	case TypeScheduleSubscribe:
 		return messageTable[124], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleUnsubscribe:
 		return messageTable[125], true
-	case TypeScheduleListV2:
+	case TypeScheduleNotify:
 		return messageTable[126], true
-	case TypeScheduleDefine:
+	case TypeScheduleCreateBatch:
 		return messageTable[127], true
-	case TypeScheduleDescribe:
+	case TypeScheduleListV2:
 		return messageTable[128], true
-	case TypeScheduleDue:
+	case TypeScheduleDefine:
 		return messageTable[129], true
-	case TypeCommitApply:
+	case TypeScheduleDescribe:
 		return messageTable[130], true
-	case TypeCommitSync:
+	case TypeScheduleDue:
 		return messageTable[131], true
-	case TypeAttachmentCreate:
+	case TypeCommitApply:
 		return messageTable[132], true
-	case TypeAttachmentWrite:
+	case TypeCommitSync:
 		return messageTable[133], true
-	case TypeAttachmentRead:
+	case TypeAttachmentCreate:
 		return messageTable[134], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentWrite:
 		return messageTable[135], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentRead:
 		return messageTable[136], true
+	case TypeAttachmentDrop:
+		return messageTable[137], true
+	case TypeAttachmentTicket:
+		return messageTable[138], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -618,6 +624,8 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeNewToken, Name: "session.new_token", Domain: "session", Class: Control, ToBroker: true, Needs: CapTokenRefresh},
 	{Type: TypeQueueFailStep, Name: "queue.fail_step", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapFlowScope, Form: "coded"},
 	{Type: TypeQueueSignal, Name: "queue.signal", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapFlowScope, Form: "coded"},
+	{Type: TypeQueueRetryDeadLetter, Name: "queue.retry_dead_letter", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
+	{Type: TypeQueueDropDeadLetter, Name: "queue.drop_dead_letter", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},

@@ -10,8 +10,11 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueueTake && !wanted.Has(CapJobControl|CapJobStarts|CapJobSteering) {
 		return restrictQueueTakeReply(wanted, value)
 	}
-	if t == TypeQueuePeek && !wanted.Has(CapJobSteering) {
+	if t == TypeQueuePeek && !wanted.Has(CapJobStates|CapJobSteering) {
 		return restrictQueuePeekReply(wanted, value)
+	}
+	if t == TypeQueueInfo && !wanted.Has(CapJobStates) {
+		return restrictQueueInfoReply(wanted, value)
 	}
 	if t == TypeQueueSteps && !wanted.Has(CapFlowScope) {
 		return restrictQueueStepsReply(wanted, value)
@@ -54,7 +57,7 @@ func restrictQueueTakeReply(wanted Capabilities, value []byte) []byte {
 
 func restrictQueuePeekReply(wanted Capabilities, value []byte) []byte {
 	var v QueuePeekReplyView
-	if v.DecodeValue(value) != nil || !v.Messages.laterJobSteering.Present() {
+	if v.DecodeValue(value) != nil || !v.Messages.laterJobSteering.Present() && !v.Messages.laterJobStates.Present() {
 		return value
 	}
 	m := v.Owned()
@@ -65,6 +68,27 @@ func restrictQueuePeekReply(wanted Capabilities, value []byte) []byte {
 			m.Messages[i].HasUnique = false
 			m.Messages[i].HasPriority = false
 		}
+	}
+	if !wanted.Has(CapJobStates) {
+		for i := range m.Messages {
+			m.Messages[i].HasSuperseded = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
+}
+
+func restrictQueueInfoReply(wanted Capabilities, value []byte) []byte {
+	var v QueueInfoReplyView
+	if v.DecodeValue(value) != nil || !v.HasGroupBurst && !v.HasGroupMaxWaiting {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapJobStates) {
+		m.HasGroupBurst = false
+	}
+	if !wanted.Has(CapJobStates) {
+		m.HasGroupMaxWaiting = false
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded
 	return restricted

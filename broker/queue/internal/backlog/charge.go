@@ -3,6 +3,7 @@ package backlog
 import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // What a job counts for queue_index_bytes_max beyond queue_message_overhead.
@@ -21,7 +22,8 @@ func IndexCharge(d *rows.Details) int64 {
 	if !hasOwnExtras(d) {
 		return bounds.QueueMessageOverhead
 	}
-	charge := int64(bounds.QueueMessageOverhead + extrasCharge + d.Extras().Stored.StringBytes())
+	options := d.Extras().StoredRecord() // without the marks, which change while the job is charged
+	charge := int64(bounds.QueueMessageOverhead + extrasCharge + options.StringBytes())
 	for _, name := range [...]string{d.Extras().Group, d.Extras().Unique} {
 		if name != "" {
 			charge += chainCharge + int64(len(name))
@@ -32,7 +34,7 @@ func IndexCharge(d *rows.Details) int64 {
 
 // hasOwnExtras reports whether a job has extras from its sending on.
 func hasOwnExtras(d *rows.Details) bool {
-	return d.Chained() || d.Extras().HasKeep || d.Extras().Depth > 0 || d.Extras().Stored.Needs() != 0
+	return d.Chained() || d.Extras().HasKeep || d.Extras().Depth > 0 || d.Extras().StoredRecord() != wire.QueueStoredRecord{}
 }
 
 // deadCharge returns what a dead letter counts on top of IndexCharge, for its time of death.

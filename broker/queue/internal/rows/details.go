@@ -12,7 +12,6 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Details are the options and the history of a job. They are replaced and never changed, so they
@@ -39,9 +38,7 @@ type Details struct {
 // Extras are the details that only job control needs. They are kept apart so that other jobs do not
 // pay for them.
 type Extras struct {
-	// Stored has the fields that the spec declares for a job's row, among them every option from format 14 on.
-	Stored wire.QueueStoredJob
-
+	stored        storedFields
 	Group, Unique string
 	KeepMs        int64  // how long its record stays, if HasKeep
 	HasKeep       bool   // otherwise the policy decides

@@ -69,7 +69,7 @@ func (j *Job) Save(batch *store.Batch) {
 	if extended {
 		row = j.appendExtension(row)
 	}
-	batch.Set(j.Key(), domain.JoinFields(j.Extras().Stored, row))
+	batch.Set(j.Key(), domain.JoinFields(j.Extras().Stored(), row))
 }
 
 // Erase adds the deletion of the job's rows to a batch, and with reason also that of its reason.
@@ -111,7 +111,8 @@ func DecodeJob(k store.Key, value []byte) (j Job, ok bool) {
 		headerBytes > bounds.QueueHeadersBytesMax, reasonBytes > bounds.QueueReasonBytesMax,
 		max(attempts, maxAttempts) > math.MaxUint32, losses > math.MaxUint8, holdMs > math.MaxInt64,
 		largeBody > bounds.AttachmentBodyBytesMax, largeBody > 0 && size > 0, attached > 1,
-		cause >= uint64(len(causeTexts)), cause > 0 && reasonBytes > 0:
+		cause >= uint64(len(causeTexts)), cause > 0 && reasonBytes > 0,
+		stored.PlaceID > j.ID, stored.PlaceAt > math.MaxInt64:
 		return Job{}, false
 	}
 	d.Attempts, d.MaxAttempts, d.Losses = uint32(attempts), uint32(maxAttempts), uint8(losses)
@@ -119,7 +120,7 @@ func DecodeJob(k store.Key, value []byte) (j Job, ok bool) {
 	d.LargeBody, d.Attached = uint32(largeBody), attached == 1
 	d.ReadyMs, d.HoldMs = int64(readyMs), int64(holdMs)
 	x := *d.Extras()
-	x.Stored = stored
+	x.SetStored(stored)
 	d.SetExtras(x)
 	j.Details, j.Family, j.Path = Share(d), k.Family, k.Name
 	j.DueMs, j.Size, j.State = int64(due), uint16(size), State(state)

@@ -25,9 +25,11 @@ type Record struct {
 
 // StoredRecord returns the options from format 14 on that a job's record keeps.
 func (x *Extras) StoredRecord() (stored wire.QueueStoredRecord) {
-	var options fieldset.JobOptions
-	options.FromQueueStoredJob(&x.Stored)
-	options.ToQueueStoredRecord(&stored)
+	if x.HasStored() {
+		var options fieldset.JobOptions
+		options.FromQueueStoredJob(new(x.Stored()))
+		options.ToQueueStoredRecord(&stored)
+	}
 	return stored
 }
 

@@ -698,6 +698,18 @@ pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
 /// Ms, per wait of a ready or blocked job.
 pub const QUEUE_STALL_MS: u64 = 300000;
 
+/// Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group.
+pub const QUEUE_OVERTAKEN_MS: u64 = 0;
+
+/// Causes, per record of a job.
+pub const QUEUE_WAIT_CAUSES_MAX: u64 = 32;
+
+/// Bytes, per causes in the record of a job.
+pub const QUEUE_WAITS_BYTES_MAX: u64 = 2048;
+
+/// Bytes, per name of a cause in the record of a job.
+pub const QUEUE_WAIT_CAUSE_BYTES_MAX: u64 = 32;
+
 /// Records of finished jobs, per family.
 pub const QUEUE_RECORDS_MAX: u64 = 1000000;
 

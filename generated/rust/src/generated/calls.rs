@@ -43,6 +43,8 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.steps" => Box::pin(method_queue_steps(client, v)),
         "queue.step_jobs" => Box::pin(method_queue_step_jobs(client, v)),
         "queue.signal" => Box::pin(method_queue_signal(client, v)),
+        "queue.retry_dead" => Box::pin(method_queue_retry_dead(client, v)),
+        "queue.drop_dead" => Box::pin(method_queue_drop_dead(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
         "stream.create_consumer" => Box::pin(method_stream_create_consumer(client, v)),
@@ -189,6 +191,8 @@ async fn method_queue_configure(client: &crate::Client, v: &NamedValue) -> Resul
     let out = match v.get("group_rate_period") { Some(x) => out.group_rate_period(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("hold_on_dead") { Some(x) => out.hold_on_dead(x.parse::<bool>()?), None => out };
     let out = match v.get("endings") { Some(x) => out.endings(x.parse::<String>()?), None => out };
+    let out = match v.get("group_burst") { Some(x) => out.group_burst(x.parse::<u32>()?), None => out };
+    let out = match v.get("group_max_waiting") { Some(x) => out.group_max_waiting(x.parse::<u32>()?), None => out };
     client.queue().configure(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -313,6 +317,16 @@ async fn method_queue_signal(client: &crate::Client, v: &NamedValue) -> Result<N
     let out = crate::QueueSignalOptions::default();
     let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
     client.queue().signal(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, v.field("value")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_signal_receipt)
+}
+
+async fn method_queue_retry_dead(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueRetryDeadOptions::default();
+    client.queue().retry_dead(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_queue_drop_dead(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueDropDeadOptions::default();
+    client.queue().drop_dead(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
 async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -554,6 +568,7 @@ fn show_queue_message_info(r: crate::QueueMessageInfo) -> NamedValue {
         ("group", NamedValue::text(r.group)),
         ("unique", NamedValue::text(r.unique)),
         ("priority", r.priority.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("superseded", NamedValue::text(r.superseded)),
     ])
 }
 
@@ -662,6 +677,8 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("suspended", r.suspended.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("waiting_for_room", r.waiting_for_room.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("room_cause", r.room_cause.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("group_burst", r.group_burst.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("group_max_waiting", r.group_max_waiting.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 
@@ -676,6 +693,14 @@ fn show_queue_job_state(r: crate::QueueJobState) -> NamedValue {
         crate::QueueJobState::Completed => "completed",
         crate::QueueJobState::Cancelled => "cancelled",
     })
+}
+
+fn show_queue_job_wait(r: crate::QueueJobWait) -> NamedValue {
+    NamedValue::record([
+        ("cause", NamedValue::text(r.cause)),
+        ("held_by", r.held_by.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("not_before", r.not_before.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+    ])
 }
 
 fn show_queue_job_record(r: crate::QueueJobRecord) -> NamedValue {
@@ -698,6 +723,8 @@ fn show_queue_job_record(r: crate::QueueJobRecord) -> NamedValue {
         ("parent", r.parent.map_or(NamedValue::Null, |one| show_queue_parent(one))),
         ("depth", r.depth.map_or(NamedValue::Null, |one| NamedValue::text(one))),
         ("awaited_step", NamedValue::text(r.awaited_step)),
+        ("waits", NamedValue::List(r.waits.into_iter().map(|one| show_queue_job_wait(one)).collect())),
+        ("superseded", NamedValue::text(r.superseded)),
     ])
 }
 

@@ -399,13 +399,16 @@ pub struct QueueMessageInfo {
     /// Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
     /// the capability job_steering.
     pub priority: Option<i32>,
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    pub superseded: bool,
 }
 
 impl QueueMessageInfo {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(id: u64, state: QueueMessageState, attempts: u32, sent_at: std::time::SystemTime, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>, last_error: impl Into<String>, size: u32) -> Self {
-        Self { id: id, state: state, attempts: attempts, sent_at: sent_at, headers: crate::core::method::map_of(headers), last_error: last_error.into(), size: size, ready_at: Default::default(), body: Default::default(), blocked: Default::default(), group: Default::default(), unique: Default::default(), priority: Default::default() }
+        Self { id: id, state: state, attempts: attempts, sent_at: sent_at, headers: crate::core::method::map_of(headers), last_error: last_error.into(), size: size, ready_at: Default::default(), body: Default::default(), blocked: Default::default(), group: Default::default(), unique: Default::default(), priority: Default::default(), superseded: Default::default() }
     }
 
     /// When a delayed message becomes ready. It is truncated to milliseconds. The default is unset.
@@ -454,6 +457,14 @@ impl QueueMessageInfo {
         self.priority = Some(priority);
         self
     }
+
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    #[must_use]
+    pub fn superseded(mut self, superseded: bool) -> Self {
+        self.superseded = superseded;
+        self
+    }
 }
 
 pub(crate) fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageInfo {
@@ -471,6 +482,7 @@ pub(crate) fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> Qu
         group: r.group.unwrap_or_default(),
         unique: r.unique.unwrap_or_default(),
         priority: r.priority,
+        superseded: r.superseded.unwrap_or_default(),
     }
 }
 
@@ -796,6 +808,12 @@ pub struct QueueInfo {
     pub waiting_for_room: Option<u64>,
     /// The limit for which they have waited longest. The broker may leave it unset.
     pub room_cause: Option<String>,
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate. The broker may leave it unset.
+    pub group_burst: Option<u32>,
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job. The broker may leave it unset.
+    pub group_max_waiting: Option<u32>,
 }
 
 pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
@@ -832,6 +850,8 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         suspended: r.suspended,
         waiting_for_room: r.waiting_for_room,
         room_cause: r.room_cause,
+        group_burst: r.group_burst,
+        group_max_waiting: r.group_max_waiting,
     }
 }
 
@@ -885,6 +905,52 @@ fn decode_queue_job_state(v: super::queue::QueueJobState) -> QueueJobState {
     }
 }
 
+/// One cause for which a job waits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueJobWait {
+    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+    /// (queue_wait_cause_bytes_max).
+    pub cause: String,
+    /// The ID of the job that it waits for, if there is one. The default is unset.
+    pub held_by: Option<u64>,
+    /// When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+    /// default is unset.
+    pub not_before: Option<std::time::SystemTime>,
+}
+
+impl QueueJobWait {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(cause: impl Into<String>) -> Self {
+        Self { cause: cause.into(), held_by: Default::default(), not_before: Default::default() }
+    }
+
+    /// The ID of the job that it waits for, if there is one. The default is unset.
+    #[must_use]
+    pub fn held_by(mut self, held_by: u64) -> Self {
+        self.held_by = Some(held_by);
+        self
+    }
+
+    /// When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+    /// default is unset.
+    #[must_use]
+    pub fn not_before(mut self, not_before: std::time::SystemTime) -> Self {
+        self.not_before = Some(not_before);
+        self
+    }
+}
+
+pub(crate) fn decode_queue_job_wait(r: super::queue::QueueJobWait) -> QueueJobWait {
+    QueueJobWait {
+        cause: r.cause,
+        held_by: r.held_by,
+        not_before: r.not_before.map(|one| crate::core::method::decode_instant(one)),
+    }
+}
+
 /// A job as it was at one moment, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -933,13 +999,20 @@ pub struct QueueJobRecord {
     /// (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks
     /// the capability flows.
     pub awaited_step: String,
+    /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
+    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability job_states.
+    pub waits: Vec<QueueJobWait>,
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    pub superseded: bool,
 }
 
 impl QueueJobRecord {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(id: u64, state: QueueJobState, attempts: u32, max_attempts: u32, priority: i32, group: impl Into<String>, unique: impl Into<String>, last_error: impl Into<String>, progress: impl Into<String>, result: impl Into<Vec<u8>>, result_dropped: bool) -> Self {
-        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default() }
+        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default(), waits: Default::default(), superseded: Default::default() }
     }
 
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
@@ -996,6 +1069,23 @@ impl QueueJobRecord {
         self.awaited_step = awaited_step.into();
         self
     }
+
+    /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
+    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability job_states.
+    #[must_use]
+    pub fn waits(mut self, waits: impl IntoIterator<Item = QueueJobWait>) -> Self {
+        self.waits = Vec::from_iter(waits);
+        self
+    }
+
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    #[must_use]
+    pub fn superseded(mut self, superseded: bool) -> Self {
+        self.superseded = superseded;
+        self
+    }
 }
 
 pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJobRecord {
@@ -1018,6 +1108,8 @@ pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJ
         parent: r.parent.map(|one| self::decode_queue_parent(one)),
         depth: r.depth,
         awaited_step: r.awaited_step.unwrap_or_default(),
+        waits: r.waits.map(|one| one.into_iter().map(|one| self::decode_queue_job_wait(one)).collect::<Vec<_>>()).unwrap_or_default(),
+        superseded: r.superseded.unwrap_or_default(),
     }
 }
 
@@ -2713,6 +2805,8 @@ pub struct QueueConfigureOptions {
     pub(crate) group_rate_period: Option<std::time::Duration>,
     pub(crate) hold_on_dead: Option<bool>,
     pub(crate) endings: Option<String>,
+    pub(crate) group_burst: Option<u32>,
+    pub(crate) group_max_waiting: Option<u32>,
 }
 
 impl QueueConfigureOptions {
@@ -2837,6 +2931,24 @@ impl QueueConfigureOptions {
         self.endings = Some(endings.into());
         self
     }
+
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    #[must_use]
+    pub fn group_burst(mut self, group_burst: u32) -> Self {
+        self.group_burst = Some(group_burst);
+        self
+    }
+
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_states.
+    #[must_use]
+    pub fn group_max_waiting(mut self, group_max_waiting: u32) -> Self {
+        self.group_max_waiting = Some(group_max_waiting);
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -2869,6 +2981,8 @@ impl crate::QueueClient {
                 group_rate_period: match options.group_rate_period { Some(one) => Some(crate::core::options::units::<u64>("group_rate_period", one, 1)?), None => None },
                 hold_on_dead: options.hold_on_dead,
                 endings: options.endings,
+                group_burst: options.group_burst,
+                group_max_waiting: options.group_max_waiting,
                 ..Default::default()
             })
         });
@@ -2960,9 +3074,9 @@ pub struct QueueGetOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue
-    /// has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
+    /// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
     ///
     /// route: The queue.
     ///
@@ -3044,9 +3158,9 @@ pub struct QueueGetUniqueOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without either, the
-    /// state is unknown. It needs await access, which write access includes. It fails with conn.unsupported if the
-    /// broker lacks the capability job_steering.
+    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
+    /// job has superseded. Without either, the state is unknown. It needs await access, which write access includes. It
+    /// fails with conn.unsupported if the broker lacks the capability job_steering.
     ///
     /// route: The queue.
     ///
@@ -3644,6 +3758,69 @@ impl crate::QueueClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::QUEUE_SIGNAL, &request?, 0).await.map(self::decode_queue_signal_receipt)
+    }
+}
+
+/// The options of queue.retry_dead.
+#[derive(Clone, Debug, Default)]
+pub struct QueueRetryDeadOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
+    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID of the dead letter.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_dead,
+    /// queue.retry_blocked, queue.backend_error.
+    pub async fn retry_dead(&self, route: impl AsRef<str>, message_id: u64, _options: QueueRetryDeadOptions) -> Result<(), Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_RETRY_DEAD, route.as_ref(), || {
+            Ok(super::queue::QueueRetryDeadLetterRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_RETRY_DEAD, &request?, 0).await.map(|_| ())
+    }
+}
+
+/// The options of queue.drop_dead.
+#[derive(Clone, Debug, Default)]
+pub struct QueueDropDeadOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID of the dead letter.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_dead,
+    /// queue.backend_error.
+    pub async fn drop_dead(&self, route: impl AsRef<str>, message_id: u64, _options: QueueDropDeadOptions) -> Result<(), Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_DROP_DEAD, route.as_ref(), || {
+            Ok(super::queue::QueueDropDeadLetterRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_DROP_DEAD, &request?, 0).await.map(|_| ())
     }
 }
 

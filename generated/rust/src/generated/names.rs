@@ -229,6 +229,10 @@ pub mod operation {
     pub const QUEUE_STEP_JOBS: &str = "queue.step_jobs";
     /// Give a value to a job's next wait with a name.
     pub const QUEUE_SIGNAL: &str = "queue.signal";
+    /// Requeue one dead letter.
+    pub const QUEUE_RETRY_DEAD: &str = "queue.retry_dead";
+    /// Remove one dead letter.
+    pub const QUEUE_DROP_DEAD: &str = "queue.drop_dead";
     /// Remove a resource with all its records.
     pub const STREAM_DELETE: &str = "stream.delete";
     /// Find the position of the end, or of a time.

@@ -631,6 +631,8 @@ pub struct QueueMessageInfo {
     pub unique: Option<String>,
     /// Its priority, unless that is 0.
     pub priority: Option<i32>,
+    /// Whether it is a dead letter, and a newer job with its unique key has completed.
+    pub superseded: Option<bool>,
     pub _extensible: (),
 }
 
@@ -657,6 +659,9 @@ impl Record for QueueMessageInfo {
         if let Some(v) = QueueMessageInfoJobSteering::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueMessageInfoJobStates::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -669,7 +674,7 @@ impl Record for QueueMessageInfo {
         let last_error = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
         let size = r.u32()?;
         let body = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
-        Ok(Self { id, state, attempts, sent_at, ready_at, headers, last_error, size, body, blocked: None, group: None, unique: None, priority: None, _extensible: () })
+        Ok(Self { id, state, attempts, sent_at, ready_at, headers, last_error, size, body, blocked: None, group: None, unique: None, priority: None, superseded: None, _extensible: () })
     }
 }
 
@@ -853,6 +858,11 @@ pub struct QueueJobRecord {
     pub depth: Option<u32>,
     /// The step that it waits for, or waited for when it became a dead letter; at most queue_step_name_bytes_max bytes.
     pub awaited_step: Option<String>,
+    /// Every cause for which it waits. A job that has been ready for less than a second may have none; at most
+    /// queue_wait_causes_max items, at most queue_waits_bytes_max bytes.
+    pub waits: Option<Vec<QueueJobWait>>,
+    /// Whether it is a dead letter, and a newer job with its unique key has completed.
+    pub superseded: Option<bool>,
     pub _extensible: (),
 }
 
@@ -885,23 +895,35 @@ impl Record for QueueJobRecord {
         w.field("progress", "queue_progress_bytes_max").text(&self.progress, bounds::QUEUE_PROGRESS_BYTES_MAX, false);
         w.field("result", "queue_result_bytes_max").blob(&self.result, bounds::QUEUE_RESULT_BYTES_MAX, false);
         w.flag(self.result_dropped);
-        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() {
+        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
             w.flag(self.parent.is_some());
         }
         if let Some(v) = &self.parent {
             v.write(w);
         }
-        if self.depth.is_some() || self.awaited_step.is_some() {
+        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
             w.flag(self.depth.is_some());
         }
         if let Some(v) = &self.depth {
             w.field("depth", "").u32(*v);
         }
-        if self.awaited_step.is_some() {
+        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() {
             w.flag(self.awaited_step.is_some());
         }
         if let Some(v) = &self.awaited_step {
             w.field("awaited_step", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+        }
+        if self.waits.is_some() || self.superseded.is_some() {
+            w.flag(self.waits.is_some());
+        }
+        if let Some(v) = &self.waits {
+            w.list_field("waits", "queue_wait_causes_max", "queue_waits_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |w, v| v.write(w));
+        }
+        if self.superseded.is_some() {
+            w.flag(self.superseded.is_some());
+        }
+        if let Some(v) = &self.superseded {
+            w.flag(*v);
         }
     }
 
@@ -924,7 +946,44 @@ impl Record for QueueJobRecord {
         let parent = if r.more() && r.flag()? { Some(QueueParent::read(r)?) } else { None };
         let depth = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
         let awaited_step = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?) } else { None };
-        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, _extensible: () })
+        let waits = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 6, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |r| QueueJobWait::read(r))?) } else { None };
+        let superseded = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, _extensible: () })
+    }
+}
+
+/// One cause for which a job waits.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueJobWait {
+    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    /// queue_wait_cause_bytes_max bytes.
+    pub cause: String,
+    /// The ID of the job that it waits for, if there is one.
+    pub held_by: Option<u64>,
+    /// When this cause ends, if that is known. The job may then wait for another.
+    pub not_before: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for QueueJobWait {
+    fn write(&self, w: &mut Writer) {
+        w.field("cause", "queue_wait_cause_bytes_max").text(&self.cause, bounds::QUEUE_WAIT_CAUSE_BYTES_MAX, false);
+        w.flag(self.held_by.is_some());
+        if let Some(v) = &self.held_by {
+            w.field("held_by", "").u64(*v);
+        }
+        w.flag(self.not_before.is_some());
+        if let Some(v) = &self.not_before {
+            w.field("not_before", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let cause = r.text(bounds::QUEUE_WAIT_CAUSE_BYTES_MAX, false)?;
+        let held_by = if r.flag()? { Some(r.u64()?) } else { None };
+        let not_before = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { cause, held_by, not_before, _extensible: () })
     }
 }
 
@@ -1513,6 +1572,32 @@ impl Record for QueueMessageInfoJobSteering {
         let unique = if r.flag()? { Some(r.text(bounds::QUEUE_UNIQUE_BYTES_MAX, false)?) } else { None };
         let priority = if r.flag()? { Some(r.i32()?) } else { None };
         Ok(Self { index, blocked, group, unique, priority, _extensible: () })
+    }
+}
+
+/// The fields of one message_info that need job_states.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueMessageInfoJobStates {
+    /// The item, from 0.
+    pub index: u32,
+    /// Whether it is a dead letter, and a newer job with its unique key has completed.
+    pub superseded: Option<bool>,
+    pub _extensible: (),
+}
+
+impl Record for QueueMessageInfoJobStates {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.superseded.is_some());
+        if let Some(v) = &self.superseded {
+            w.flag(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let superseded = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, superseded, _extensible: () })
     }
 }
 
@@ -2578,16 +2663,23 @@ impl Record for QueuePeekReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         let carrier_messages_job_steering = QueueMessageInfoJobSteering::carrier(&self.messages);
+        let carrier_messages_job_states = QueueMessageInfoJobStates::carrier(&self.messages);
         w.flag(self.next.is_some());
         if let Some(v) = &self.next {
             w.field("next", "").u64(*v);
         }
         w.list_field("messages", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.messages, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if carrier_messages_job_steering.is_some() {
+        if carrier_messages_job_steering.is_some() || carrier_messages_job_states.is_some() {
             w.flag(carrier_messages_job_steering.is_some());
         }
         if let Some(v) = &carrier_messages_job_steering {
             w.list_field("messages_job_steering", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_messages_job_states.is_some() {
+            w.flag(carrier_messages_job_states.is_some());
+        }
+        if let Some(v) = &carrier_messages_job_states {
+            w.list_field("messages_job_states", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -2597,6 +2689,9 @@ impl Record for QueuePeekReply {
         let mut messages = r.list(Ends::Count(32), 35, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueMessageInfo::read(r))?;
         if r.more() && r.flag()? {
             r.carrier(&mut messages, |r| r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueMessageInfoJobSteering::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut messages, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueMessageInfoJobStates::read(r)))?;
         }
         Ok(Self { next, messages, _extensible: () })
     }
@@ -2808,6 +2903,12 @@ pub struct QueueConfigureRequest {
     /// The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty
     /// for none. It needs write access to that stream; at most route_bytes_max bytes.
     pub endings: Option<String>,
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate; at most queue_rate_max.
+    pub group_burst: Option<u32>,
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job.
+    pub group_max_waiting: Option<u32>,
     pub _extensible: (),
 }
 
@@ -2858,29 +2959,41 @@ impl Record for QueueConfigureRequest {
         if let Some(v) = &self.keep_dead {
             w.field("keep_dead", "queue_keep_ms_max").ranged(*v, 0, bounds::QUEUE_KEEP_MS_MAX.into());
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "queue_rate_period_ms_max").ranged(*v, 0, bounds::QUEUE_RATE_PERIOD_MS_MAX.into());
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() {
+        if self.endings.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
+        }
+        if self.group_burst.is_some() || self.group_max_waiting.is_some() {
+            w.flag(self.group_burst.is_some());
+        }
+        if let Some(v) = &self.group_burst {
+            w.field("group_burst", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
+        }
+        if self.group_max_waiting.is_some() {
+            w.flag(self.group_max_waiting.is_some());
+        }
+        if let Some(v) = &self.group_max_waiting {
+            w.field("group_max_waiting", "").u32(*v);
         }
     }
 
@@ -2901,7 +3014,9 @@ impl Record for QueueConfigureRequest {
         let group_rate_period = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_PERIOD_MS_MAX.into())?) } else { None };
         let hold_on_dead = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let endings = if r.more() && r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
-        Ok(Self { route, paused, concurrency, rate, rate_period, burst, group_concurrency, max_attempts, first_backoff, longest_backoff, keep_finished, keep_dead, group_rate, group_rate_period, hold_on_dead, endings, _extensible: () })
+        let group_burst = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_MAX.into())?) } else { None };
+        let group_max_waiting = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
+        Ok(Self { route, paused, concurrency, rate, rate_period, burst, group_concurrency, max_attempts, first_backoff, longest_backoff, keep_finished, keep_dead, group_rate, group_rate_period, hold_on_dead, endings, group_burst, group_max_waiting, _extensible: () })
     }
 }
 
@@ -3012,6 +3127,12 @@ pub struct QueueInfoReply {
     pub waiting_for_room: Option<u64>,
     /// The limit for which they have waited longest; at most queue_reason_bytes_max bytes.
     pub room_cause: Option<String>,
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate; at most queue_rate_max.
+    pub group_burst: Option<u32>,
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job.
+    pub group_max_waiting: Option<u32>,
     pub _extensible: (),
 }
 
@@ -3039,125 +3160,137 @@ impl Record for QueueInfoReply {
         if let Some(v) = &self.held_for {
             w.field("held_for", "").u64(*v);
         }
-        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.oldest.is_some() || self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.oldest.is_some());
         }
         if let Some(v) = &self.oldest {
             w.field("oldest", "").u64(*v);
         }
-        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.ready_stall.is_some() || self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.ready_stall.is_some());
         }
         if let Some(v) = &self.ready_stall {
             v.write(w);
         }
-        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.blocked_stall.is_some() || self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.blocked_stall.is_some());
         }
         if let Some(v) = &self.blocked_stall {
             v.write(w);
         }
-        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.held_slots.is_some() || self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.held_slots.is_some());
         }
         if let Some(v) = &self.held_slots {
             w.field("held_slots", "").u64(*v);
         }
-        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.held_slot.is_some() || self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.held_slot.is_some());
         }
         if let Some(v) = &self.held_slot {
             v.write(w);
         }
-        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.group_rate.is_some() || self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.group_rate.is_some());
         }
         if let Some(v) = &self.group_rate {
             w.field("group_rate", "").u32(*v);
         }
-        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.group_rate_period.is_some() || self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.group_rate_period.is_some());
         }
         if let Some(v) = &self.group_rate_period {
             w.field("group_rate_period", "").u64(*v);
         }
-        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.hold_on_dead.is_some() || self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.hold_on_dead.is_some());
         }
         if let Some(v) = &self.hold_on_dead {
             w.flag(*v);
         }
-        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.endings.is_some() || self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.endings.is_some());
         }
         if let Some(v) = &self.endings {
             w.field("endings", "route_bytes_max").text(v, bounds::ROUTE_BYTES_MAX, false);
         }
-        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.paused_until.is_some() || self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.paused_until.is_some());
         }
         if let Some(v) = &self.paused_until {
             w.field("paused_until", "").u64(*v);
         }
-        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.paused_groups.is_some() || self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.paused_groups.is_some());
         }
         if let Some(v) = &self.paused_groups {
             w.field("paused_groups", "").u64(*v);
         }
-        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.dead_held_groups.is_some() || self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.dead_held_groups.is_some());
         }
         if let Some(v) = &self.dead_held_groups {
             w.field("dead_held_groups", "").u64(*v);
         }
-        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.rate_limited_groups.is_some() || self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.rate_limited_groups.is_some());
         }
         if let Some(v) = &self.rate_limited_groups {
             w.field("rate_limited_groups", "").u64(*v);
         }
-        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.pending_endings.is_some() || self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.pending_endings.is_some());
         }
         if let Some(v) = &self.pending_endings {
             w.field("pending_endings", "").u64(*v);
         }
-        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.ending_gaps.is_some() || self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.ending_gaps.is_some());
         }
         if let Some(v) = &self.ending_gaps {
             w.field("ending_gaps", "").u64(*v);
         }
-        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.ending_gap_at.is_some() || self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.ending_gap_at.is_some());
         }
         if let Some(v) = &self.ending_gap_at {
             w.field("ending_gap_at", "").u64(*v);
         }
-        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.ending_gap_cause.is_some() || self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.ending_gap_cause.is_some());
         }
         if let Some(v) = &self.ending_gap_cause {
             w.field("ending_gap_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.suspended.is_some() || self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.suspended.is_some());
         }
         if let Some(v) = &self.suspended {
             w.field("suspended", "").u64(*v);
         }
-        if self.waiting_for_room.is_some() || self.room_cause.is_some() {
+        if self.waiting_for_room.is_some() || self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.waiting_for_room.is_some());
         }
         if let Some(v) = &self.waiting_for_room {
             w.field("waiting_for_room", "").u64(*v);
         }
-        if self.room_cause.is_some() {
+        if self.room_cause.is_some() || self.group_burst.is_some() || self.group_max_waiting.is_some() {
             w.flag(self.room_cause.is_some());
         }
         if let Some(v) = &self.room_cause {
             w.field("room_cause", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
+        }
+        if self.group_burst.is_some() || self.group_max_waiting.is_some() {
+            w.flag(self.group_burst.is_some());
+        }
+        if let Some(v) = &self.group_burst {
+            w.field("group_burst", "queue_rate_max").ranged(*v, 0, bounds::QUEUE_RATE_MAX.into());
+        }
+        if self.group_max_waiting.is_some() {
+            w.flag(self.group_max_waiting.is_some());
+        }
+        if let Some(v) = &self.group_max_waiting {
+            w.field("group_max_waiting", "").u32(*v);
         }
     }
 
@@ -3195,7 +3328,9 @@ impl Record for QueueInfoReply {
         let suspended = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let waiting_for_room = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let room_cause = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, _extensible: () })
+        let group_burst = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_RATE_MAX.into())?) } else { None };
+        let group_max_waiting = if r.more() && r.flag()? { Some(r.u32()?) } else { None };
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, oldest, ready_stall, blocked_stall, held_slots, held_slot, group_rate, group_rate_period, hold_on_dead, endings, paused_until, paused_groups, dead_held_groups, rate_limited_groups, pending_endings, ending_gaps, ending_gap_at, ending_gap_cause, suspended, waiting_for_room, room_cause, group_burst, group_max_waiting, _extensible: () })
     }
 }
 
@@ -3259,7 +3394,7 @@ impl Record for QueuePurgeReply {
 }
 
 /// Read the record of a job.
-/// Rules: Q-70.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -3283,7 +3418,7 @@ impl Record for QueueGetRequest {
 }
 
 /// Read the record of a job.
-/// Rules: Q-70.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueGetReply {
     /// The job.
@@ -4398,6 +4533,90 @@ impl Record for QueueSignalReply {
     }
 }
 
+/// Requeue one dead letter.
+/// Rules: Q-186.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRetryDeadLetterRequest {
+    /// The queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the dead letter.
+    pub message_id: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueRetryDeadLetterRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        Ok(Self { route, message_id, _extensible: () })
+    }
+}
+
+/// Requeue one dead letter.
+/// Rules: Q-186.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRetryDeadLetterReply {
+    pub _extensible: (),
+}
+
+impl Record for QueueRetryDeadLetterReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self { _extensible: () })
+    }
+}
+
+/// Remove one dead letter.
+/// Rules: Q-186.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueDropDeadLetterRequest {
+    /// The queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the dead letter.
+    pub message_id: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueDropDeadLetterRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        Ok(Self { route, message_id, _extensible: () })
+    }
+}
+
+/// Remove one dead letter.
+/// Rules: Q-186.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueDropDeadLetterReply {
+    pub _extensible: (),
+}
+
+impl Record for QueueDropDeadLetterReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self { _extensible: () })
+    }
+}
+
 /// A message has become ready.
 /// Rules: Q-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -4736,6 +4955,33 @@ impl Later for QueueMessageInfoJobSteering {
                 v.group = self.group;
                 v.unique = self.unique;
                 v.priority = self.priority;
+                true
+            }
+        }
+    }
+}
+
+impl Later for QueueMessageInfoJobStates {
+    type Item = QueueMessageInfo;
+
+    fn of(index: u32, item: &QueueMessageInfo) -> Option<Self> {
+        match item {
+            v => (v.superseded.is_some()).then(|| Self {
+                index,
+                superseded: v.superseded.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueMessageInfo) -> bool {
+        match item {
+            v => {
+                v.superseded = self.superseded;
                 true
             }
         }
@@ -5197,6 +5443,8 @@ impl Request for QueueConfigureRequest {
             | (if self.group_rate_period.is_some() { super::session::capability::JOB_STEERING } else { 0 })
             | (if self.hold_on_dead.is_some() { super::session::capability::JOB_STEERING } else { 0 })
             | (if self.endings.is_some() { super::session::capability::JOB_STEERING } else { 0 })
+            | (if self.group_burst.is_some() { super::session::capability::JOB_STATES } else { 0 })
+            | (if self.group_max_waiting.is_some() { super::session::capability::JOB_STATES } else { 0 })
     }
 }
 
@@ -5733,6 +5981,52 @@ impl Request for QueueSignalRequest {
 
 impl Operation for QueueSignalRequest {
     type Reply = QueueSignalReply;
+}
+
+impl Request for QueueRetryDeadLetterRequest {
+    const TYPE: u16 = 262;
+    const NAME: &str = "queue.retry_dead";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::JOB_STATES
+    }
+}
+
+impl Operation for QueueRetryDeadLetterRequest {
+    type Reply = QueueRetryDeadLetterReply;
+}
+
+impl Request for QueueDropDeadLetterRequest {
+    const TYPE: u16 = 263;
+    const NAME: &str = "queue.drop_dead";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::JOB_STATES
+    }
+}
+
+impl Operation for QueueDropDeadLetterRequest {
+    type Reply = QueueDropDeadLetterReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

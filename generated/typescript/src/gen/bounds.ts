@@ -699,6 +699,18 @@ export const queueKeepMsMax = 31536000000;
 /** Ms, per wait of a ready or blocked job. */
 export const queueStallMs = 300000;
 
+/** Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group. */
+export const queueOvertakenMs = 0;
+
+/** Causes, per record of a job. */
+export const queueWaitCausesMax = 32;
+
+/** Bytes, per causes in the record of a job. */
+export const queueWaitsBytesMax = 2048;
+
+/** Bytes, per name of a cause in the record of a job. */
+export const queueWaitCauseBytesMax = 32;
+
 /** Records of finished jobs, per family. */
 export const queueRecordsMax = 1000000;
 

@@ -15,6 +15,7 @@ import type {
   QueueHeldSlot,
   QueueInfo,
   QueueJobRecord,
+  QueueJobWait,
   QueueKeyLimits,
   QueueMessageInfo,
   QueueMessageState,
@@ -84,7 +85,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueKeyLimits(await $queue(client).keyLimits(v['route'] as string, { signal }));
   }
   if (name === 'queue.configure') {
-    await $queue(client).configure(v['route'] as string, { ...(Object.hasOwn(v, 'paused') ? { paused: v['paused'] === 'true' } : {}), ...(Object.hasOwn(v, 'concurrency') ? { concurrency: Number(v['concurrency']) } : {}), ...(Object.hasOwn(v, 'rate') ? { rate: Number(v['rate']) } : {}), ...(Object.hasOwn(v, 'rate_period') ? { ratePeriodMs: Number(v['rate_period']) } : {}), ...(Object.hasOwn(v, 'burst') ? { burst: Number(v['burst']) } : {}), ...(Object.hasOwn(v, 'group_concurrency') ? { groupConcurrency: Number(v['group_concurrency']) } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'first_backoff') ? { firstBackoffMs: Number(v['first_backoff']) } : {}), ...(Object.hasOwn(v, 'longest_backoff') ? { longestBackoffMs: Number(v['longest_backoff']) } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'keep_dead') ? { keepDeadMs: Number(v['keep_dead']) } : {}), ...(Object.hasOwn(v, 'group_rate') ? { groupRate: Number(v['group_rate']) } : {}), ...(Object.hasOwn(v, 'group_rate_period') ? { groupRatePeriodMs: Number(v['group_rate_period']) } : {}), ...(Object.hasOwn(v, 'hold_on_dead') ? { holdOnDead: v['hold_on_dead'] === 'true' } : {}), ...(Object.hasOwn(v, 'endings') ? { endings: v['endings'] as string } : {}), signal });
+    await $queue(client).configure(v['route'] as string, { ...(Object.hasOwn(v, 'paused') ? { paused: v['paused'] === 'true' } : {}), ...(Object.hasOwn(v, 'concurrency') ? { concurrency: Number(v['concurrency']) } : {}), ...(Object.hasOwn(v, 'rate') ? { rate: Number(v['rate']) } : {}), ...(Object.hasOwn(v, 'rate_period') ? { ratePeriodMs: Number(v['rate_period']) } : {}), ...(Object.hasOwn(v, 'burst') ? { burst: Number(v['burst']) } : {}), ...(Object.hasOwn(v, 'group_concurrency') ? { groupConcurrency: Number(v['group_concurrency']) } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'first_backoff') ? { firstBackoffMs: Number(v['first_backoff']) } : {}), ...(Object.hasOwn(v, 'longest_backoff') ? { longestBackoffMs: Number(v['longest_backoff']) } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'keep_dead') ? { keepDeadMs: Number(v['keep_dead']) } : {}), ...(Object.hasOwn(v, 'group_rate') ? { groupRate: Number(v['group_rate']) } : {}), ...(Object.hasOwn(v, 'group_rate_period') ? { groupRatePeriodMs: Number(v['group_rate_period']) } : {}), ...(Object.hasOwn(v, 'hold_on_dead') ? { holdOnDead: v['hold_on_dead'] === 'true' } : {}), ...(Object.hasOwn(v, 'endings') ? { endings: v['endings'] as string } : {}), ...(Object.hasOwn(v, 'group_burst') ? { groupBurst: Number(v['group_burst']) } : {}), ...(Object.hasOwn(v, 'group_max_waiting') ? { groupMaxWaiting: Number(v['group_max_waiting']) } : {}), signal });
     return null;
   }
   if (name === 'queue.info') {
@@ -156,6 +157,14 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.signal') {
     return showQueueSignalReceipt(await $queue(client).signal(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), signal }));
+  }
+  if (name === 'queue.retry_dead') {
+    await $queue(client).retryDead(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return null;
+  }
+  if (name === 'queue.drop_dead') {
+    await $queue(client).dropDead(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return null;
   }
   if (name === 'stream.delete') {
     await $stream(client).delete(v['route'] as string, { signal });
@@ -299,6 +308,7 @@ function showQueueMessageInfo(r: QueueMessageInfo<Uint8Array>): unknown {
     group: r.group === undefined ? null : String(r.group),
     unique: r.unique === undefined ? null : String(r.unique),
     priority: r.priority === undefined ? null : String(r.priority),
+    superseded: r.superseded === undefined ? null : String(r.superseded),
   };
 }
 
@@ -377,6 +387,16 @@ function showQueueInfo(r: QueueInfo): unknown {
     suspended: r.suspended === undefined ? null : String(r.suspended),
     waiting_for_room: r.waitingForRoom === undefined ? null : String(r.waitingForRoom),
     room_cause: r.roomCause === undefined ? null : String(r.roomCause),
+    group_burst: r.groupBurst === undefined ? null : String(r.groupBurst),
+    group_max_waiting: r.groupMaxWaiting === undefined ? null : String(r.groupMaxWaiting),
+  };
+}
+
+function showQueueJobWait(r: QueueJobWait): unknown {
+  return {
+    cause: String(r.cause),
+    held_by: r.heldBy === undefined ? null : String(r.heldBy),
+    not_before: r.notBefore === undefined ? null : String(r.notBefore.getTime()),
   };
 }
 
@@ -400,6 +420,8 @@ function showQueueJobRecord(r: QueueJobRecord<Uint8Array>): unknown {
     parent: r.parent === undefined ? null : showQueueParent(r.parent),
     depth: r.depth === undefined ? null : String(r.depth),
     awaited_step: r.awaitedStep === undefined ? null : String(r.awaitedStep),
+    waits: r.waits === undefined ? null : r.waits.map((one) => showQueueJobWait(one)),
+    superseded: r.superseded === undefined ? null : String(r.superseded),
   };
 }
 

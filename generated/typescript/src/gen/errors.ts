@@ -58,6 +58,8 @@ export type RefusalCode =
   | 'queue.subscription_limit'
   | 'queue.sequence_gap'
   | 'queue.message_not_waiting'
+  | 'queue.message_not_dead'
+  | 'queue.retry_blocked'
   | 'lease.held'
   | 'lease.invalid_fence'
   | 'lease.expired'
@@ -483,6 +485,8 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('queue.subscription_limit', SubscriptionLimitError), // 4011
     meaning('queue.sequence_gap', QueueError), // 4012
     meaning('queue.message_not_waiting', QueueError), // 4013
+    meaning('queue.message_not_dead', QueueError), // 4014
+    meaning('queue.retry_blocked', QueueError), // 4015
   ],
   5001: [
     meaning('lease.held', LeaseHeldError, 'backoff'), // 5001

@@ -137,6 +137,8 @@ export type OperationName =
   | 'queue.steps'
   | 'queue.step_jobs'
   | 'queue.signal'
+  | 'queue.retry_dead'
+  | 'queue.drop_dead'
   | 'stream.delete'
   | 'stream.locate'
   | 'stream.create_consumer'

@@ -32,6 +32,9 @@ import {
   queueRetryDelayMsMax,
   queueStepNameBytesMax,
   queueUniqueBytesMax,
+  queueWaitCauseBytesMax,
+  queueWaitCausesMax,
+  queueWaitsBytesMax,
   queueWorkerPauseMsMax,
   recordValueMax,
   replyValueMax,
@@ -480,6 +483,8 @@ export interface QueueMessageInfo {
   readonly unique?: string | undefined;
   /** Its priority, unless that is 0. */
   readonly priority?: number | undefined;
+  /** Whether it is a dead letter, and a newer job with its unique key has completed. */
+  readonly superseded?: boolean | undefined;
 }
 
 export function writeQueueMessageInfo(w: Writer, v: QueueMessageInfo): void {
@@ -510,7 +515,7 @@ export function readQueueMessageInfo(r: Reader): QueueMessageInfo {
   const $lastError = r.text(queueReasonBytesMax);
   const $size = r.u32();
   const $body = r.bool() ? r.bytes(recordValueMax) : undefined;
-  return { id: $id, state: $state, attempts: $attempts, sentAt: $sentAt, readyAt: $readyAt, headers: $headers, lastError: $lastError, size: $size, body: $body, blocked: undefined, group: undefined, unique: undefined, priority: undefined };
+  return { id: $id, state: $state, attempts: $attempts, sentAt: $sentAt, readyAt: $readyAt, headers: $headers, lastError: $lastError, size: $size, body: $body, blocked: undefined, group: undefined, unique: undefined, priority: undefined, superseded: undefined };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -680,6 +685,13 @@ export interface QueueJobRecord {
    * The step that it waits for, or waited for when it became a dead letter; at most queue_step_name_bytes_max bytes.
    */
   readonly awaitedStep?: string | undefined;
+  /**
+   * Every cause for which it waits. A job that has been ready for less than a second may have none; at most
+   * queue_wait_causes_max items, at most queue_waits_bytes_max bytes.
+   */
+  readonly waits?: readonly QueueJobWait[] | undefined;
+  /** Whether it is a dead letter, and a newer job with its unique key has completed. */
+  readonly superseded?: boolean | undefined;
 }
 
 export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
@@ -706,19 +718,31 @@ export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
   w.field('progress', 'queue_progress_bytes_max').text(v.progress, queueProgressBytesMax);
   w.field('result', 'queue_result_bytes_max').bytes(v.result, queueResultBytesMax);
   w.bool(v.resultDropped);
-  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined) {
+  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
     if (w.flag(v.parent)) {
       writeQueueParent(w, v.parent);
     }
   }
-  if (v.depth !== undefined || v.awaitedStep !== undefined) {
+  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
     if (w.flag(v.depth)) {
       w.field('depth').u32(v.depth);
     }
   }
-  if (v.awaitedStep !== undefined) {
+  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined) {
     if (w.flag(v.awaitedStep)) {
       w.field('awaited_step', 'queue_step_name_bytes_max').text(v.awaitedStep, queueStepNameBytesMax);
+    }
+  }
+  if (v.waits !== undefined || v.superseded !== undefined) {
+    if (w.flag(v.waits)) {
+      w.field('waits', 'queue_wait_causes_max', 'queue_waits_bytes_max');
+      w.u32(v.waits.length);
+      w.list(v.waits, queueWaitCausesMax, queueWaitsBytesMax, writeQueueJobWait);
+    }
+  }
+  if (v.superseded !== undefined) {
+    if (w.flag(v.superseded)) {
+      w.bool(v.superseded);
     }
   }
 }
@@ -742,7 +766,40 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
   const $parent = r.more && r.bool() ? readQueueParent(r) : undefined;
   const $depth = r.more && r.bool() ? r.u32() : undefined;
   const $awaitedStep = r.more && r.bool() ? r.text(queueStepNameBytesMax) : undefined;
-  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep };
+  const $waits = r.more && r.bool() ? r.list(r.u32(), 6, queueWaitCausesMax, queueWaitsBytesMax, readQueueJobWait) : undefined;
+  const $superseded = r.more && r.bool() ? r.bool() : undefined;
+  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded };
+}
+
+/** One cause for which a job waits. */
+export interface QueueJobWait {
+  /**
+   * One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+   * concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+   * queue_wait_cause_bytes_max bytes.
+   */
+  readonly cause: string;
+  /** The ID of the job that it waits for, if there is one. */
+  readonly heldBy?: bigint | undefined;
+  /** When this cause ends, if that is known. The job may then wait for another. */
+  readonly notBefore?: bigint | undefined;
+}
+
+export function writeQueueJobWait(w: Writer, v: QueueJobWait): void {
+  w.field('cause', 'queue_wait_cause_bytes_max').text(v.cause, queueWaitCauseBytesMax);
+  if (w.flag(v.heldBy)) {
+    w.field('held_by').u64(v.heldBy);
+  }
+  if (w.flag(v.notBefore)) {
+    w.field('not_before').u64(v.notBefore);
+  }
+}
+
+export function readQueueJobWait(r: Reader): QueueJobWait {
+  const $cause = r.text(queueWaitCauseBytesMax);
+  const $heldBy = r.bool() ? r.u64() : undefined;
+  const $notBefore = r.bool() ? r.u64() : undefined;
+  return { cause: $cause, heldBy: $heldBy, notBefore: $notBefore };
 }
 
 /** Jobs that have waited for queue_stall_ms or longer, and why. */
@@ -1258,6 +1315,27 @@ export function readQueueMessageInfoJobSteering(r: Reader): QueueMessageInfoJobS
   const $unique = r.bool() ? r.text(queueUniqueBytesMax) : undefined;
   const $priority = r.bool() ? readI32(r) : undefined;
   return { index: $index, blocked: $blocked, group: $group, unique: $unique, priority: $priority };
+}
+
+/** The fields of one message_info that need job_states. */
+export interface QueueMessageInfoJobStates {
+  /** The item, from 0. */
+  readonly index: number;
+  /** Whether it is a dead letter, and a newer job with its unique key has completed. */
+  readonly superseded?: boolean | undefined;
+}
+
+export function writeQueueMessageInfoJobStates(w: Writer, v: QueueMessageInfoJobStates): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.superseded)) {
+    w.bool(v.superseded);
+  }
+}
+
+export function readQueueMessageInfoJobStates(r: Reader): QueueMessageInfoJobStates {
+  const $index = r.u32();
+  const $superseded = r.bool() ? r.bool() : undefined;
+  return { index: $index, superseded: $superseded };
 }
 
 /** The fields of one step that need flow_scope. */
@@ -2357,17 +2435,27 @@ function writeQueuePeekReply(w: Writer, v: QueuePeekReply): void {
     unique: item.unique,
     priority: item.priority,
   }));
+  const $messagesJobStates = carry(v.messages, (item) => ({
+    superseded: item.superseded,
+  }));
   if (w.flag(v.next)) {
     w.field('next').u64(v.next);
   }
   w.field('messages', 'queue_batch_max', 'reply_value_max');
   w.u32(v.messages.length);
   w.list(v.messages, queueBatchMax, replyValueMax, writeQueueMessageInfo);
-  if ($messagesJobSteering !== undefined) {
+  if ($messagesJobSteering !== undefined || $messagesJobStates !== undefined) {
     if (w.flag($messagesJobSteering)) {
       w.field('messages_job_steering', 'queue_batch_max', 'reply_value_max');
       w.u32($messagesJobSteering.length);
       w.list($messagesJobSteering, queueBatchMax, replyValueMax, writeQueueMessageInfoJobSteering);
+    }
+  }
+  if ($messagesJobStates !== undefined) {
+    if (w.flag($messagesJobStates)) {
+      w.field('messages_job_states', 'queue_batch_max', 'reply_value_max');
+      w.u32($messagesJobStates.length);
+      w.list($messagesJobStates, queueBatchMax, replyValueMax, writeQueueMessageInfoJobStates);
     }
   }
 }
@@ -2379,6 +2467,10 @@ function readQueuePeekReply(r: Reader): QueuePeekReply {
   const $messagesJobSteering = r.more && r.bool() ? r.list(r.u32(), 8, queueBatchMax, replyValueMax, readQueueMessageInfoJobSteering) : undefined;
   merge(r, $messages, $messagesJobSteering, (item, later) => {
     return { ...item, blocked: later.blocked, group: later.group, unique: later.unique, priority: later.priority };
+  });
+  const $messagesJobStates = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, replyValueMax, readQueueMessageInfoJobStates) : undefined;
+  merge(r, $messages, $messagesJobStates, (item, later) => {
+    return { ...item, superseded: later.superseded };
   });
   return { next: $next, messages: $messages };
 }
@@ -2594,6 +2686,16 @@ export interface QueueConfigureRequest {
    * none. It needs write access to that stream; at most route_bytes_max bytes.
    */
   readonly endings?: string | undefined;
+  /**
+   * The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+   * deliveries than group_rate; at most queue_rate_max.
+   */
+  readonly groupBurst?: number | undefined;
+  /**
+   * The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+   * of a job.
+   */
+  readonly groupMaxWaiting?: number | undefined;
 }
 
 function writeQueueConfigureRequest(w: Writer, v: QueueConfigureRequest): void {
@@ -2631,24 +2733,34 @@ function writeQueueConfigureRequest(w: Writer, v: QueueConfigureRequest): void {
   if (w.flag(v.keepDead)) {
     w.field('keep_dead', 'queue_keep_ms_max').u64(w.range(v.keepDead, 0, queueKeepMsMax));
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate', 'queue_rate_max').u32(w.range(v.groupRate, 0, queueRateMax));
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period', 'queue_rate_period_ms_max').u64(w.range(v.groupRatePeriod, 0, queueRatePeriodMsMax));
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined) {
+  if (v.endings !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
+    }
+  }
+  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+    if (w.flag(v.groupBurst)) {
+      w.field('group_burst', 'queue_rate_max').u32(w.range(v.groupBurst, 0, queueRateMax));
+    }
+  }
+  if (v.groupMaxWaiting !== undefined) {
+    if (w.flag(v.groupMaxWaiting)) {
+      w.field('group_max_waiting').u32(v.groupMaxWaiting);
     }
   }
 }
@@ -2670,7 +2782,9 @@ function readQueueConfigureRequest(r: Reader): QueueConfigureRequest {
   const $groupRatePeriod = r.more && r.bool() ? r.range(r.u64(), 0, queueRatePeriodMsMax) : undefined;
   const $holdOnDead = r.more && r.bool() ? r.bool() : undefined;
   const $endings = r.more && r.bool() ? r.text(routeBytesMax) : undefined;
-  return { route: $route, paused: $paused, concurrency: $concurrency, rate: $rate, ratePeriod: $ratePeriod, burst: $burst, groupConcurrency: $groupConcurrency, maxAttempts: $maxAttempts, firstBackoff: $firstBackoff, longestBackoff: $longestBackoff, keepFinished: $keepFinished, keepDead: $keepDead, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings };
+  const $groupBurst = r.more && r.bool() ? r.range(r.u32(), 0, queueRateMax) : undefined;
+  const $groupMaxWaiting = r.more && r.bool() ? r.u32() : undefined;
+  return { route: $route, paused: $paused, concurrency: $concurrency, rate: $rate, ratePeriod: $ratePeriod, burst: $burst, groupConcurrency: $groupConcurrency, maxAttempts: $maxAttempts, firstBackoff: $firstBackoff, longestBackoff: $longestBackoff, keepFinished: $keepFinished, keepDead: $keepDead, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting };
 }
 
 /**
@@ -2779,6 +2893,16 @@ export interface QueueInfoReply {
   readonly waitingForRoom?: bigint | undefined;
   /** The limit for which they have waited longest; at most queue_reason_bytes_max bytes. */
   readonly roomCause?: string | undefined;
+  /**
+   * The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+   * deliveries than group_rate; at most queue_rate_max.
+   */
+  readonly groupBurst?: number | undefined;
+  /**
+   * The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+   * of a job.
+   */
+  readonly groupMaxWaiting?: number | undefined;
 }
 
 function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
@@ -2801,104 +2925,114 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   if (w.flag(v.heldFor)) {
     w.field('held_for').u64(v.heldFor);
   }
-  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.oldest !== undefined || v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.oldest)) {
       w.field('oldest').u64(v.oldest);
     }
   }
-  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.readyStall !== undefined || v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.readyStall)) {
       writeQueueStall(w, v.readyStall);
     }
   }
-  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.blockedStall !== undefined || v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.blockedStall)) {
       writeQueueStall(w, v.blockedStall);
     }
   }
-  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.heldSlots !== undefined || v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.heldSlots)) {
       w.field('held_slots').u64(v.heldSlots);
     }
   }
-  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.heldSlot !== undefined || v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.heldSlot)) {
       writeQueueHeldSlot(w, v.heldSlot);
     }
   }
-  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.groupRate !== undefined || v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.groupRate)) {
       w.field('group_rate').u32(v.groupRate);
     }
   }
-  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.groupRatePeriod !== undefined || v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.groupRatePeriod)) {
       w.field('group_rate_period').u64(v.groupRatePeriod);
     }
   }
-  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.holdOnDead !== undefined || v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.holdOnDead)) {
       w.bool(v.holdOnDead);
     }
   }
-  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.endings !== undefined || v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.endings)) {
       w.field('endings', 'route_bytes_max').text(v.endings, routeBytesMax);
     }
   }
-  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.pausedUntil !== undefined || v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.pausedUntil)) {
       w.field('paused_until').u64(v.pausedUntil);
     }
   }
-  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.pausedGroups !== undefined || v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.pausedGroups)) {
       w.field('paused_groups').u64(v.pausedGroups);
     }
   }
-  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.deadHeldGroups !== undefined || v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.deadHeldGroups)) {
       w.field('dead_held_groups').u64(v.deadHeldGroups);
     }
   }
-  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.rateLimitedGroups !== undefined || v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.rateLimitedGroups)) {
       w.field('rate_limited_groups').u64(v.rateLimitedGroups);
     }
   }
-  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.pendingEndings !== undefined || v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.pendingEndings)) {
       w.field('pending_endings').u64(v.pendingEndings);
     }
   }
-  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.endingGaps !== undefined || v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.endingGaps)) {
       w.field('ending_gaps').u64(v.endingGaps);
     }
   }
-  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.endingGapAt !== undefined || v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.endingGapAt)) {
       w.field('ending_gap_at').u64(v.endingGapAt);
     }
   }
-  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.endingGapCause !== undefined || v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.endingGapCause)) {
       w.field('ending_gap_cause', 'queue_reason_bytes_max').text(v.endingGapCause, queueReasonBytesMax);
     }
   }
-  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.suspended !== undefined || v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.suspended)) {
       w.field('suspended').u64(v.suspended);
     }
   }
-  if (v.waitingForRoom !== undefined || v.roomCause !== undefined) {
+  if (v.waitingForRoom !== undefined || v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.waitingForRoom)) {
       w.field('waiting_for_room').u64(v.waitingForRoom);
     }
   }
-  if (v.roomCause !== undefined) {
+  if (v.roomCause !== undefined || v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
     if (w.flag(v.roomCause)) {
       w.field('room_cause', 'queue_reason_bytes_max').text(v.roomCause, queueReasonBytesMax);
+    }
+  }
+  if (v.groupBurst !== undefined || v.groupMaxWaiting !== undefined) {
+    if (w.flag(v.groupBurst)) {
+      w.field('group_burst', 'queue_rate_max').u32(w.range(v.groupBurst, 0, queueRateMax));
+    }
+  }
+  if (v.groupMaxWaiting !== undefined) {
+    if (w.flag(v.groupMaxWaiting)) {
+      w.field('group_max_waiting').u32(v.groupMaxWaiting);
     }
   }
 }
@@ -2937,7 +3071,9 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $suspended = r.more && r.bool() ? r.u64() : undefined;
   const $waitingForRoom = r.more && r.bool() ? r.u64() : undefined;
   const $roomCause = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause };
+  const $groupBurst = r.more && r.bool() ? r.range(r.u32(), 0, queueRateMax) : undefined;
+  const $groupMaxWaiting = r.more && r.bool() ? r.u32() : undefined;
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor, oldest: $oldest, readyStall: $readyStall, blockedStall: $blockedStall, heldSlots: $heldSlots, heldSlot: $heldSlot, groupRate: $groupRate, groupRatePeriod: $groupRatePeriod, holdOnDead: $holdOnDead, endings: $endings, pausedUntil: $pausedUntil, pausedGroups: $pausedGroups, deadHeldGroups: $deadHeldGroups, rateLimitedGroups: $rateLimitedGroups, pendingEndings: $pendingEndings, endingGaps: $endingGaps, endingGapAt: $endingGapAt, endingGapCause: $endingGapCause, suspended: $suspended, waitingForRoom: $waitingForRoom, roomCause: $roomCause, groupBurst: $groupBurst, groupMaxWaiting: $groupMaxWaiting };
 }
 
 /**
@@ -2997,7 +3133,7 @@ function readQueuePurgeReply(r: Reader): QueuePurgeReply {
 
 /**
  * Read the record of a job.
- * Rules: Q-70.
+ * Rules: Q-70, Q-185.
  */
 export interface QueueGetRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -3019,7 +3155,7 @@ function readQueueGetRequest(r: Reader): QueueGetRequest {
 
 /**
  * Read the record of a job.
- * Rules: Q-70.
+ * Rules: Q-70, Q-185.
  */
 export interface QueueGetReply {
   /** The job. */
@@ -4057,6 +4193,82 @@ function readQueueSignalReply(r: Reader): QueueSignalReply {
 }
 
 /**
+ * Requeue one dead letter.
+ * Rules: Q-186.
+ */
+export interface QueueRetryDeadLetterRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the dead letter. */
+  readonly messageId: bigint;
+}
+
+function writeQueueRetryDeadLetterRequest(w: Writer, v: QueueRetryDeadLetterRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+}
+
+function readQueueRetryDeadLetterRequest(r: Reader): QueueRetryDeadLetterRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  return { route: $route, messageId: $messageId };
+}
+
+/**
+ * Requeue one dead letter.
+ * Rules: Q-186.
+ */
+export interface QueueRetryDeadLetterReply {
+}
+
+function writeQueueRetryDeadLetterReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readQueueRetryDeadLetterReply(r: Reader): QueueRetryDeadLetterReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
+ * Remove one dead letter.
+ * Rules: Q-186.
+ */
+export interface QueueDropDeadLetterRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the dead letter. */
+  readonly messageId: bigint;
+}
+
+function writeQueueDropDeadLetterRequest(w: Writer, v: QueueDropDeadLetterRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+}
+
+function readQueueDropDeadLetterRequest(r: Reader): QueueDropDeadLetterRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  return { route: $route, messageId: $messageId };
+}
+
+/**
+ * Remove one dead letter.
+ * Rules: Q-186.
+ */
+export interface QueueDropDeadLetterReply {
+}
+
+function writeQueueDropDeadLetterReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readQueueDropDeadLetterReply(r: Reader): QueueDropDeadLetterReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -4397,7 +4609,7 @@ export const queueConfigure: Operation<QueueConfigureRequest, QueueConfigureRepl
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.groupRate !== undefined || request.groupRatePeriod !== undefined || request.holdOnDead !== undefined || request.endings !== undefined ? Capability.jobSteering : 0n),
+  needs: (request) => Capability.jobControl | (request.groupRate !== undefined || request.groupRatePeriod !== undefined || request.holdOnDead !== undefined || request.endings !== undefined ? Capability.jobSteering : 0n) | (request.groupBurst !== undefined || request.groupMaxWaiting !== undefined ? Capability.jobStates : 0n),
   request: /* @__PURE__ */ codec(writeQueueConfigureRequest, readQueueConfigureRequest),
   reply: /* @__PURE__ */ codec(writeQueueConfigureReply, readQueueConfigureReply),
 };
@@ -4439,7 +4651,7 @@ export const queuePurge: Operation<QueuePurgeRequest, QueuePurgeReply> = {
 /**
  * Read the record of a job.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
- * Rules: Q-70.
+ * Rules: Q-70, Q-185.
  */
 export const queueGet: Operation<QueueGetRequest, QueueGetReply> = {
   name: 'queue.get',
@@ -4788,6 +5000,42 @@ export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {
   needs: () => Capability.flowScope,
   request: /* @__PURE__ */ codec(writeQueueSignalRequest, readQueueSignalRequest),
   reply: /* @__PURE__ */ codec(writeQueueSignalReply, readQueueSignalReply),
+};
+
+/**
+ * Requeue one dead letter.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+ * Rules: Q-186.
+ */
+export const queueRetryDeadLetter: Operation<QueueRetryDeadLetterRequest, QueueRetryDeadLetterReply> = {
+  name: 'queue.retry_dead',
+  domain: 'queue',
+  type: 262,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.jobStates,
+  request: /* @__PURE__ */ codec(writeQueueRetryDeadLetterRequest, readQueueRetryDeadLetterRequest),
+  reply: /* @__PURE__ */ codec(writeQueueRetryDeadLetterReply, readQueueRetryDeadLetterReply),
+};
+
+/**
+ * Remove one dead letter.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.message_not_dead, queue.backend_error.
+ * Rules: Q-186.
+ */
+export const queueDropDeadLetter: Operation<QueueDropDeadLetterRequest, QueueDropDeadLetterReply> = {
+  name: 'queue.drop_dead',
+  domain: 'queue',
+  type: 263,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.jobStates,
+  request: /* @__PURE__ */ codec(writeQueueDropDeadLetterRequest, readQueueDropDeadLetterRequest),
+  reply: /* @__PURE__ */ codec(writeQueueDropDeadLetterReply, readQueueDropDeadLetterReply),
 };
 
 /**

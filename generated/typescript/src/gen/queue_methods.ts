@@ -29,6 +29,7 @@ import {
   type QueueCancelUniqueRequest,
   type QueueConfigureRequest,
   type QueueDeadLetterRequest,
+  type QueueDropDeadLetterRequest,
   type QueueDuplicate as Wire_QueueDuplicate,
   type QueueEnqueueBatchReply as Wire_QueueEnqueueBatchReply,
   type QueueEnqueueBatchRequest,
@@ -41,6 +42,7 @@ import {
   type QueueInfoReply as Wire_QueueInfoReply,
   type QueueInfoRequest,
   type QueueJobRecord as Wire_QueueJobRecord,
+  type QueueJobWait as Wire_QueueJobWait,
   type QueueKeyLimitsReply as Wire_QueueKeyLimitsReply,
   type QueueKeyLimitsRequest,
   type QueueMessageInfo as Wire_QueueMessageInfo,
@@ -52,6 +54,7 @@ import {
   type QueueReadBodyRequest,
   type QueueRemoveRequest,
   type QueueRescheduleRequest,
+  type QueueRetryDeadLetterRequest,
   type QueueRetryNowRequest,
   type QueueSetPriorityRequest,
   type QueueSetStepReply as Wire_QueueSetStepReply,
@@ -73,6 +76,7 @@ import {
   queueCancelUnique,
   queueConfigure,
   queueDeadLetter,
+  queueDropDeadLetter,
   queueEnqueue,
   queueEnqueueBatch,
   queueEnqueueBatch_submitMany,
@@ -87,6 +91,7 @@ import {
   queueReadBody,
   queueRemove,
   queueReschedule,
+  queueRetryDeadLetter,
   queueRetryNow,
   queueSetPriority,
   queueSetStep,
@@ -343,6 +348,11 @@ export interface QueueMessageInfo<Payload = Uint8Array | string> {
    * the capability job_steering.
    */
   readonly priority?: number | undefined;
+  /**
+   * Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability job_states.
+   */
+  readonly superseded?: boolean;
 }
 
 /** @internal */
@@ -361,6 +371,7 @@ export function decodeQueueMessageInfo($engine: Engine, $r: Wire_QueueMessageInf
     group: $r.group === undefined ? '' : $r.group,
     unique: $r.unique === undefined ? '' : $r.unique,
     priority: $r.priority,
+    superseded: $r.superseded === undefined ? false : $r.superseded,
   });
 }
 
@@ -588,6 +599,16 @@ export interface QueueInfo {
   readonly waitingForRoom: bigint | undefined;
   /** The limit for which they have waited longest. The broker may leave it unset. */
   readonly roomCause: string | undefined;
+  /**
+   * The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+   * deliveries than group_rate. The broker may leave it unset.
+   */
+  readonly groupBurst: number | undefined;
+  /**
+   * The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+   * of a job. The broker may leave it unset.
+   */
+  readonly groupMaxWaiting: number | undefined;
 }
 
 /** @internal */
@@ -625,6 +646,8 @@ export function decodeQueueInfo($engine: Engine, $r: Wire_QueueInfoReply): Queue
     suspended: $r.suspended,
     waitingForRoom: $r.waitingForRoom,
     roomCause: $r.roomCause,
+    groupBurst: $r.groupBurst,
+    groupMaxWaiting: $r.groupMaxWaiting,
   });
 }
 
@@ -643,6 +666,32 @@ export type QueueJobState = 'unknown' | 'ready' | 'delayed' | 'blocked' | 'runni
 
 /** @internal */
 export const numbersOfQueueJobState = { unknown: 0, ready: 1, delayed: 2, blocked: 3, running: 4, dead: 5, completed: 6, cancelled: 7 } as const;
+
+/** One cause for which a job waits. */
+export interface QueueJobWait {
+  /**
+   * One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+   * concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+   * (queue_wait_cause_bytes_max).
+   */
+  readonly cause: string;
+  /** The ID of the job that it waits for, if there is one. The default is unset. */
+  readonly heldBy?: bigint | undefined;
+  /**
+   * When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+   * default is unset.
+   */
+  readonly notBefore?: Date | undefined;
+}
+
+/** @internal */
+export function decodeQueueJobWait($engine: Engine, $r: Wire_QueueJobWait): Required<QueueJobWait> {
+  return stringifiable($engine, {
+    cause: $r.cause,
+    heldBy: $r.heldBy,
+    notBefore: $r.notBefore === undefined ? undefined : decodeInstant($r.notBefore),
+  });
+}
 
 /** A job as it was at one moment, without its body. */
 export interface QueueJobRecord<Payload = Uint8Array | string> {
@@ -702,6 +751,17 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * capability flows.
    */
   readonly awaitedStep?: string;
+  /**
+   * Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most 32
+   * items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_states.
+   */
+  readonly waits?: readonly QueueJobWait[];
+  /**
+   * Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability job_states.
+   */
+  readonly superseded?: boolean;
 }
 
 /** @internal */
@@ -725,6 +785,8 @@ export function decodeQueueJobRecord($engine: Engine, $r: Wire_QueueJobRecord): 
     parent: $r.parent === undefined ? undefined : decodeQueueParent($engine, $r.parent),
     depth: $r.depth,
     awaitedStep: $r.awaitedStep === undefined ? '' : $r.awaitedStep,
+    waits: $r.waits === undefined ? [] : $r.waits.map((one) => decodeQueueJobWait($engine, one)),
+    superseded: $r.superseded === undefined ? false : $r.superseded,
   });
 }
 
@@ -1335,6 +1397,18 @@ export interface QueueConfigureOptions extends CallOptions {
    * Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
    */
   readonly endings?: string | undefined;
+  /**
+   * The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+   * deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
+   * conn.unsupported if the broker lacks the capability job_states.
+   */
+  readonly groupBurst?: number | undefined;
+  /**
+   * The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the children
+   * of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_states.
+   */
+  readonly groupMaxWaiting?: number | undefined;
 }
 
 /** The options of queue.info. */
@@ -1479,6 +1553,14 @@ export interface QueueSignalOptions extends CallOptions {
    * (queue_key_bytes_max). The default is empty.
    */
   readonly key?: string | undefined;
+}
+
+/** The options of queue.retry_dead. */
+export interface QueueRetryDeadOptions extends CallOptions {
+}
+
+/** The options of queue.drop_dead. */
+export interface QueueDropDeadOptions extends CallOptions {
 }
 
 /** The generated methods of the queue client. */
@@ -1695,7 +1777,7 @@ export class QueueMethods {
    * route: The queue. It need not exist.
    */
   async configure(route: string, options: QueueConfigureOptions = {}): Promise<void> {
-    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'signal'], this.#engine);
+    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'groupRate', 'groupRatePeriodMs', 'holdOnDead', 'endings', 'groupBurst', 'groupMaxWaiting', 'signal'], this.#engine);
     const $request = (): QueueConfigureRequest => ({
       route: route,
       paused: options.paused === undefined ? undefined : options.paused,
@@ -1713,6 +1795,8 @@ export class QueueMethods {
       groupRatePeriod: options.groupRatePeriodMs === undefined ? undefined : BigInt(units('groupRatePeriodMs', options.groupRatePeriodMs, 1)),
       holdOnDead: options.holdOnDead === undefined ? undefined : options.holdOnDead,
       endings: options.endings === undefined ? undefined : options.endings,
+      groupBurst: options.groupBurst === undefined ? undefined : options.groupBurst,
+      groupMaxWaiting: options.groupMaxWaiting === undefined ? undefined : options.groupMaxWaiting,
     });
     await ask(this.#engine, queueConfigure, route, $request, options.signal);
   }
@@ -1750,9 +1834,9 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue has
-   * keep_finished. It needs await access, which write access includes. It fails with conn.unsupported if the broker
-   * lacks the capability job_control.
+   * Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown unless
+   * it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+   * conn.unsupported if the broker lacks the capability job_control.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
    * route: The queue.
    * messageId: The ID that sending returned.
@@ -1794,9 +1878,9 @@ export class QueueMethods {
   }
 
   /**
-   * Returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without either, the
-   * state is unknown. It needs await access, which write access includes. It fails with conn.unsupported if the broker
-   * lacks the capability job_steering.
+   * Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed job
+   * has superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
+   * with conn.unsupported if the broker lacks the capability job_steering.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
    * route: The queue.
    * unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
@@ -2066,5 +2150,40 @@ export class QueueMethods {
       key: options.key === undefined ? undefined : unlessZero(options.key),
     });
     return decodeQueueSignalReceipt(this.#engine, await ask(this.#engine, queueSignal, route, $request, options.signal));
+  }
+
+  /**
+   * Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
+   * became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
+   * conn.unsupported if the broker lacks the capability job_states.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+   * route: The queue.
+   * messageId: The ID of the dead letter.
+   */
+  async retryDead(route: string, messageId: bigint | string, options: QueueRetryDeadOptions = {}): Promise<void> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueRetryDeadLetterRequest => ({
+      route: route,
+      messageId: encodeId('messageId', messageId),
+    });
+    await ask(this.#engine, queueRetryDeadLetter, route, $request, options.signal);
+  }
+
+  /**
+   * Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+   * conn.unsupported if the broker lacks the capability job_states.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * queue.message_not_dead, queue.backend_error.
+   * route: The queue.
+   * messageId: The ID of the dead letter.
+   */
+  async dropDead(route: string, messageId: bigint | string, options: QueueDropDeadOptions = {}): Promise<void> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueDropDeadLetterRequest => ({
+      route: route,
+      messageId: encodeId('messageId', messageId),
+    });
+    await ask(this.#engine, queueDropDeadLetter, route, $request, options.signal);
   }
 }

@@ -100,6 +100,11 @@ export const Capability = {
    * attempts or is ended early.
    */
   flowScope: 1099511627776n,
+  /**
+   * Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
+   * waiting jobs.
+   */
+  jobStates: 2199023255552n,
 };
 
 export type { Refusal } from '../base/codec.js';

@@ -712,6 +712,18 @@ internal static class Bounds
     /// <summary>Ms, per wait of a ready or blocked job.</summary>
     public const int QueueStallMs = 300000;
 
+    /// <summary>Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group.</summary>
+    public const int QueueOvertakenMs = 0;
+
+    /// <summary>Causes, per record of a job.</summary>
+    public const int QueueWaitCausesMax = 32;
+
+    /// <summary>Bytes, per causes in the record of a job.</summary>
+    public const int QueueWaitsBytesMax = 2048;
+
+    /// <summary>Bytes, per name of a cause in the record of a job.</summary>
+    public const int QueueWaitCauseBytesMax = 32;
+
     /// <summary>Records of finished jobs, per family.</summary>
     public const int QueueRecordsMax = 1000000;
 

@@ -63,7 +63,7 @@ public static partial class Methods
         }
         if (name == "queue.configure")
         {
-            await client.Queue.ConfigureAsync(Parse<string>(v["route"]!), new QueueConfigureOptions { Paused = v["paused"] is { } _somePaused ? Parse<bool>(_somePaused) : default(bool?), Concurrency = v["concurrency"] is { } _someConcurrency ? Parse<uint>(_someConcurrency) : default(uint?), Rate = v["rate"] is { } _someRate ? Parse<uint>(_someRate) : default(uint?), RatePeriod = v["rate_period"] is { } _someRatePeriod ? Units.Time(Parse<ulong>(_someRatePeriod), 1) : default(TimeSpan?), Burst = v["burst"] is { } _someBurst ? Parse<uint>(_someBurst) : default(uint?), GroupConcurrency = v["group_concurrency"] is { } _someGroupConcurrency ? Parse<uint>(_someGroupConcurrency) : default(uint?), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint?), FirstBackoff = v["first_backoff"] is { } _someFirstBackoff ? Units.Time(Parse<ulong>(_someFirstBackoff), 1) : default(TimeSpan?), LongestBackoff = v["longest_backoff"] is { } _someLongestBackoff ? Units.Time(Parse<ulong>(_someLongestBackoff), 1) : default(TimeSpan?), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), KeepDead = v["keep_dead"] is { } _someKeepDead ? Units.Time(Parse<ulong>(_someKeepDead), 1) : default(TimeSpan?), GroupRate = v["group_rate"] is { } _someGroupRate ? Parse<uint>(_someGroupRate) : default(uint?), GroupRatePeriod = v["group_rate_period"] is { } _someGroupRatePeriod ? Units.Time(Parse<ulong>(_someGroupRatePeriod), 1) : default(TimeSpan?), HoldOnDead = v["hold_on_dead"] is { } _someHoldOnDead ? Parse<bool>(_someHoldOnDead) : default(bool?), Endings = v["endings"] is { } _someEndings ? Parse<string>(_someEndings) : default(string?) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.ConfigureAsync(Parse<string>(v["route"]!), new QueueConfigureOptions { Paused = v["paused"] is { } _somePaused ? Parse<bool>(_somePaused) : default(bool?), Concurrency = v["concurrency"] is { } _someConcurrency ? Parse<uint>(_someConcurrency) : default(uint?), Rate = v["rate"] is { } _someRate ? Parse<uint>(_someRate) : default(uint?), RatePeriod = v["rate_period"] is { } _someRatePeriod ? Units.Time(Parse<ulong>(_someRatePeriod), 1) : default(TimeSpan?), Burst = v["burst"] is { } _someBurst ? Parse<uint>(_someBurst) : default(uint?), GroupConcurrency = v["group_concurrency"] is { } _someGroupConcurrency ? Parse<uint>(_someGroupConcurrency) : default(uint?), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint?), FirstBackoff = v["first_backoff"] is { } _someFirstBackoff ? Units.Time(Parse<ulong>(_someFirstBackoff), 1) : default(TimeSpan?), LongestBackoff = v["longest_backoff"] is { } _someLongestBackoff ? Units.Time(Parse<ulong>(_someLongestBackoff), 1) : default(TimeSpan?), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), KeepDead = v["keep_dead"] is { } _someKeepDead ? Units.Time(Parse<ulong>(_someKeepDead), 1) : default(TimeSpan?), GroupRate = v["group_rate"] is { } _someGroupRate ? Parse<uint>(_someGroupRate) : default(uint?), GroupRatePeriod = v["group_rate_period"] is { } _someGroupRatePeriod ? Units.Time(Parse<ulong>(_someGroupRatePeriod), 1) : default(TimeSpan?), HoldOnDead = v["hold_on_dead"] is { } _someHoldOnDead ? Parse<bool>(_someHoldOnDead) : default(bool?), Endings = v["endings"] is { } _someEndings ? Parse<string>(_someEndings) : default(string?), GroupBurst = v["group_burst"] is { } _someGroupBurst ? Parse<uint>(_someGroupBurst) : default(uint?), GroupMaxWaiting = v["group_max_waiting"] is { } _someGroupMaxWaiting ? Parse<uint>(_someGroupMaxWaiting) : default(uint?) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.info")
@@ -153,6 +153,16 @@ public static partial class Methods
         if (name == "queue.signal")
         {
             return Show(await client.Queue.SignalAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSignalOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "" }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "queue.retry_dead")
+        {
+            await client.Queue.RetryDeadAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRetryDeadOptions {  }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "queue.drop_dead")
+        {
+            await client.Queue.DropDeadAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueDropDeadOptions {  }, cancellationToken).ConfigureAwait(false);
+            return null;
         }
         if (name == "stream.delete")
         {
@@ -332,6 +342,7 @@ public static partial class Methods
         ["group"] = ShowValue(r.Group),
         ["unique"] = ShowValue(r.Unique),
         ["priority"] = r.Priority is { } _somePriority ? ShowValue(_somePriority) : null,
+        ["superseded"] = ShowValue(r.Superseded),
     };
 
     private static JsonNode Show(QueueKeyLimits r) => new JsonObject
@@ -433,6 +444,8 @@ public static partial class Methods
         ["suspended"] = r.Suspended is { } _someSuspended ? ShowValue(_someSuspended) : null,
         ["waiting_for_room"] = r.WaitingForRoom is { } _someWaitingForRoom ? ShowValue(_someWaitingForRoom) : null,
         ["room_cause"] = r.RoomCause is { } _someRoomCause ? ShowValue(_someRoomCause) : null,
+        ["group_burst"] = r.GroupBurst is { } _someGroupBurst ? ShowValue(_someGroupBurst) : null,
+        ["group_max_waiting"] = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? ShowValue(_someGroupMaxWaiting) : null,
     };
 
     private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()
@@ -445,6 +458,13 @@ public static partial class Methods
         [QueueJobState.Dead] = "dead",
         [QueueJobState.Completed] = "completed",
         [QueueJobState.Cancelled] = "cancelled",
+    };
+
+    private static JsonNode Show(QueueJobWait r) => new JsonObject
+    {
+        ["cause"] = ShowValue(r.Cause),
+        ["held_by"] = r.HeldBy is { } _someHeldBy ? ShowValue(_someHeldBy) : null,
+        ["not_before"] = r.NotBefore is { } _someNotBefore ? ShowValue(_someNotBefore) : null,
     };
 
     private static JsonNode Show(QueueJobRecord r) => new JsonObject
@@ -467,6 +487,8 @@ public static partial class Methods
         ["parent"] = r.Parent is { } _someParent ? Show(_someParent) : null,
         ["depth"] = r.Depth is { } _someDepth ? ShowValue(_someDepth) : null,
         ["awaited_step"] = ShowValue(r.AwaitedStep),
+        ["waits"] = ShowList(r.Waits.Select(each => Show(each))),
+        ["superseded"] = ShowValue(r.Superseded),
     };
 
     private static JsonNode Show(QueueStoppedGroup r) => new JsonObject

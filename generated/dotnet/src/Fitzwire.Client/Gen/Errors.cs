@@ -170,6 +170,14 @@ public static class ErrorCodes
     /// <summary>The message is reserved or a dead letter.</summary>
     public const string QueueMessageNotWaiting = "queue.message_not_waiting";
 
+    /// <summary>The job is not a dead letter.</summary>
+    public const string QueueMessageNotDead = "queue.message_not_dead";
+
+    /// <summary>
+    /// An unfinished job has the dead letter's unique key, or a job of its step is still dead or cancelled.
+    /// </summary>
+    public const string QueueRetryBlocked = "queue.retry_blocked";
+
     /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
 
@@ -990,6 +998,8 @@ internal static class Errors
         new(4011, "queue.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),
         new(4012, "queue.sequence_gap", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4013, "queue.message_not_waiting", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4014, "queue.message_not_dead", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4015, "queue.retry_blocked", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(5001, "lease.held", Retry.Backoff, Outcome.Rejected, info => new LeaseHeldException(info)),
         new(5002, "lease.invalid_fence", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
         new(5003, "lease.expired", Retry.Never, Outcome.Rejected, info => new LeaseExpiredException(info)),

@@ -210,6 +210,12 @@ public sealed record QueueMessageInfo(ulong Id, QueueMessageState State, uint At
     /// the capability job_steering.
     /// </summary>
     public int? Priority { get; init; }
+
+    /// <summary>
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// </summary>
+    public bool Superseded { get; init; }
 }
 
 /// <summary>The result of queue.key_limits.</summary>
@@ -446,6 +452,18 @@ public sealed record QueueInfo
 
     /// <summary>The limit for which they have waited longest. The broker may leave it unset.</summary>
     public string? RoomCause { get; init; }
+
+    /// <summary>
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate. The broker may leave it unset.
+    /// </summary>
+    public uint? GroupBurst { get; init; }
+
+    /// <summary>
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job. The broker may leave it unset.
+    /// </summary>
+    public uint? GroupMaxWaiting { get; init; }
 }
 
 /// <summary>What has become of a job.</summary>
@@ -474,6 +492,20 @@ public enum QueueJobState : byte
 
     /// <summary>It was cancelled, replaced or purged.</summary>
     Cancelled = 7,
+}
+
+/// <summary>One cause for which a job waits.</summary>
+/// <param name="Cause">One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused, concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes (queue_wait_cause_bytes_max).</param>
+public sealed record QueueJobWait(string Cause)
+{
+    /// <summary>The ID of the job that it waits for, if there is one. The default is unset.</summary>
+    public ulong? HeldBy { get; init; }
+
+    /// <summary>
+    /// When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+    /// default is unset.
+    /// </summary>
+    public DateTimeOffset? NotBefore { get; init; }
 }
 
 /// <summary>A job as it was at one moment, without its body.</summary>
@@ -526,6 +558,19 @@ public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts
     /// the capability flows.
     /// </summary>
     public string AwaitedStep { get; init; } = "";
+
+    /// <summary>
+    /// Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
+    /// 32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability job_states.
+    /// </summary>
+    public IReadOnlyList<QueueJobWait> Waits { get; init; } = [];
+
+    /// <summary>
+    /// Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_states.
+    /// </summary>
+    public bool Superseded { get; init; }
 }
 
 /// <summary>A group that is paused, or that a dead letter holds.</summary>
@@ -1737,6 +1782,20 @@ public sealed record QueueConfigureOptions
     /// Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
     /// </summary>
     public string? Endings { get; init; }
+
+    /// <summary>
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    /// </summary>
+    public uint? GroupBurst { get; init; }
+
+    /// <summary>
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_states.
+    /// </summary>
+    public uint? GroupMaxWaiting { get; init; }
 }
 
 public partial class QueueClient
@@ -1773,6 +1832,8 @@ public partial class QueueClient
                 GroupRatePeriod = options.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Of<ulong>("GroupRatePeriod", _someGroupRatePeriod, 1) : null,
                 HoldOnDead = options.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : null,
                 Endings = options.Endings is { } _someEndings ? _someEndings : null,
+                GroupBurst = options.GroupBurst is { } _someGroupBurst ? _someGroupBurst : null,
+                GroupMaxWaiting = options.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : null,
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueConfigure, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -1857,9 +1918,9 @@ public sealed record QueueGetOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue
-    /// has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported if the
-    /// broker lacks the capability job_control.
+    /// Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
+    /// unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -1936,9 +1997,9 @@ public sealed record QueueGetUniqueOptions
 public partial class QueueClient
 {
     /// <summary>
-    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without either, the
-    /// state is unknown. It needs await access, which write access includes. It fails with conn.unsupported if the
-    /// broker lacks the capability job_steering.
+    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
+    /// job has superseded. Without either, the state is unknown. It needs await access, which write access includes. It
+    /// fails with conn.unsupported if the broker lacks the capability job_steering.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2513,6 +2574,69 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<QueueSignalReceipt> SignalAsync(string route, ulong messageId, string name, string value, QueueSignalOptions? options = null, CancellationToken cancellationToken = default) =>
         SignalAsync(route, messageId, name, System.Text.Encoding.UTF8.GetBytes(value), options, cancellationToken);
+}
+
+/// <summary>The options of queue.retry_dead.</summary>
+public sealed record QueueRetryDeadOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If it
+    /// became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID of the dead letter.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task RetryDeadAsync(string route, ulong messageId, QueueRetryDeadOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueRetryDeadLetterRequest Request() => Failures.Before("queue.retry_dead", route, () =>
+        {
+            return new Wire.QueueRetryDeadLetterRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.QueueRetryDeadLetter, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of queue.drop_dead.</summary>
+public sealed record QueueDropDeadOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+    /// conn.unsupported if the broker lacks the capability job_states.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.message_not_dead, queue.backend_error.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID of the dead letter.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task DropDeadAsync(string route, ulong messageId, QueueDropDeadOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueDropDeadLetterRequest Request() => Failures.Before("queue.drop_dead", route, () =>
+        {
+            return new Wire.QueueDropDeadLetterRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.QueueDropDeadLetter, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
 }
 
 /// <summary>The options of stream.delete.</summary>
@@ -3297,7 +3421,7 @@ internal static partial class Conversions
         new QueueBatchSubmission() { FirstId = r.FirstId, Duplicate = r.Duplicate, Duplicates = r.Duplicates is { } _someDuplicates ? _someDuplicates.Select(item => Conversions.Decode(item)).ToArray() : [] };
 
     public static QueueMessageInfo Decode(Wire.QueueMessageInfo r) =>
-        new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } _someBody ? new ReadOnlyMemory<byte>(_someBody) : default(ReadOnlyMemory<byte>), Blocked = r.Blocked is { } _someBlocked ? _someBlocked : default(bool), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Priority = r.Priority is { } _somePriority ? _somePriority : default(int?) };
+        new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } _someBody ? new ReadOnlyMemory<byte>(_someBody) : default(ReadOnlyMemory<byte>), Blocked = r.Blocked is { } _someBlocked ? _someBlocked : default(bool), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Priority = r.Priority is { } _somePriority ? _somePriority : default(int?), Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool) };
 
     public static QueueKeyLimits DecodeQueueKeyLimits(Wire.QueueKeyLimitsReply r) =>
         new QueueKeyLimits() { Window = Units.Time(r.Window, 1), LongestLifetime = Units.Time(r.LongestLifetime, 1000) };
@@ -3312,10 +3436,13 @@ internal static partial class Conversions
         new QueueHeldSlot(r.Id, r.Cancelled, Units.Time(r.HeldFor, 1), Units.Time(r.ExpiresIn, 1)) {  };
 
     public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
-        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?) };
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?), Oldest = r.Oldest is { } _someOldest ? Units.Time(_someOldest, 1) : default(TimeSpan?), ReadyStall = r.ReadyStall is { } _someReadyStall ? Conversions.Decode(_someReadyStall) : default(QueueStall?), BlockedStall = r.BlockedStall is { } _someBlockedStall ? Conversions.Decode(_someBlockedStall) : default(QueueStall?), HeldSlots = r.HeldSlots is { } _someHeldSlots ? _someHeldSlots : default(ulong?), HeldSlot = r.HeldSlot is { } _someHeldSlot ? Conversions.Decode(_someHeldSlot) : default(QueueHeldSlot?), GroupRate = r.GroupRate is { } _someGroupRate ? _someGroupRate : default(uint?), GroupRatePeriod = r.GroupRatePeriod is { } _someGroupRatePeriod ? Units.Time(_someGroupRatePeriod, 1) : default(TimeSpan?), HoldOnDead = r.HoldOnDead is { } _someHoldOnDead ? _someHoldOnDead : default(bool?), Endings = r.Endings is { } _someEndings ? _someEndings : default(string?), PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), PausedGroups = r.PausedGroups is { } _somePausedGroups ? _somePausedGroups : default(ulong?), DeadHeldGroups = r.DeadHeldGroups is { } _someDeadHeldGroups ? _someDeadHeldGroups : default(ulong?), RateLimitedGroups = r.RateLimitedGroups is { } _someRateLimitedGroups ? _someRateLimitedGroups : default(ulong?), PendingEndings = r.PendingEndings is { } _somePendingEndings ? _somePendingEndings : default(ulong?), EndingGaps = r.EndingGaps is { } _someEndingGaps ? _someEndingGaps : default(ulong?), EndingGapAt = r.EndingGapAt is { } _someEndingGapAt ? Conversions.Instant(_someEndingGapAt) : default(DateTimeOffset?), EndingGapCause = r.EndingGapCause is { } _someEndingGapCause ? _someEndingGapCause : default(string?), Suspended = r.Suspended is { } _someSuspended ? _someSuspended : default(ulong?), WaitingForRoom = r.WaitingForRoom is { } _someWaitingForRoom ? _someWaitingForRoom : default(ulong?), RoomCause = r.RoomCause is { } _someRoomCause ? _someRoomCause : default(string?), GroupBurst = r.GroupBurst is { } _someGroupBurst ? _someGroupBurst : default(uint?), GroupMaxWaiting = r.GroupMaxWaiting is { } _someGroupMaxWaiting ? _someGroupMaxWaiting : default(uint?) };
+
+    public static QueueJobWait Decode(Wire.QueueJobWait r) =>
+        new QueueJobWait(r.Cause) { HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), NotBefore = r.NotBefore is { } _someNotBefore ? Conversions.Instant(_someNotBefore) : default(DateTimeOffset?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
-        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "" };
+        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "", Waits = r.Waits is { } _someWaits ? _someWaits.Select(item => Conversions.Decode(item)).ToArray() : [], Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool) };
 
     public static QueueStoppedGroup Decode(Wire.QueueStoppedGroup r) =>
         new QueueStoppedGroup(r.Group, r.Paused) { PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), DeadLetter = r.DeadLetter is { } _someDeadLetter ? _someDeadLetter : default(ulong?) };

@@ -597,6 +597,9 @@ internal sealed record QueueMessageInfo
 
     /// <summary>Its priority, unless that is 0.</summary>
     public int? Priority { get; init; }
+
+    /// <summary>Whether it is a dead letter, and a newer job with its unique key has completed.</summary>
+    public bool? Superseded { get; init; }
 }
 
 internal static partial class Codecs
@@ -868,6 +871,15 @@ internal sealed record QueueJobRecord
     /// The step that it waits for, or waited for when it became a dead letter; at most queue_step_name_bytes_max bytes.
     /// </summary>
     public string? AwaitedStep { get; init; }
+
+    /// <summary>
+    /// Every cause for which it waits. A job that has been ready for less than a second may have none; at most
+    /// queue_wait_causes_max items, at most queue_waits_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<QueueJobWait>? Waits { get; init; }
+
+    /// <summary>Whether it is a dead letter, and a newer job with its unique key has completed.</summary>
+    public bool? Superseded { get; init; }
 }
 
 internal static partial class Codecs
@@ -905,20 +917,32 @@ internal static partial class Codecs
         w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
         w.Field("result", "queue_result_bytes_max").Blob(v.Result, Bounds.QueueResultBytesMax);
         w.Flag(v.ResultDropped);
-        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null) w.Flag(v.Parent is not null);
+        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.Parent is not null);
         if (v.Parent is { } _parent)
         {
             WriteQueueParent(w, _parent);
         }
-        if (v.Depth is not null || v.AwaitedStep is not null) w.Flag(v.Depth is not null);
+        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.Depth is not null);
         if (v.Depth is { } _depth)
         {
             w.Field("depth", "").U32(_depth);
         }
-        if (v.AwaitedStep is not null) w.Flag(v.AwaitedStep is not null);
+        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null) w.Flag(v.AwaitedStep is not null);
         if (v.AwaitedStep is { } _awaitedStep)
         {
             w.Field("awaited_step", "queue_step_name_bytes_max").Text(_awaitedStep, Bounds.QueueStepNameBytesMax);
+        }
+        if (v.Waits is not null || v.Superseded is not null) w.Flag(v.Waits is not null);
+        if (v.Waits is { } _waits)
+        {
+            w.Field("waits", "queue_wait_causes_max", "queue_waits_bytes_max");
+            w.U32((uint)_waits.Count);
+            w.List(_waits, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, WriteQueueJobWait);
+        }
+        if (v.Superseded is not null) w.Flag(v.Superseded is not null);
+        if (v.Superseded is { } _superseded)
+        {
+            w.Flag(_superseded);
         }
     }
 
@@ -942,7 +966,52 @@ internal static partial class Codecs
         QueueParent? _parent = r.More && r.Flag() ? ReadQueueParent(r) : null;
         uint? _depth = r.More && r.Flag() ? r.U32() : null;
         string? _awaitedStep = r.More && r.Flag() ? r.Text(Bounds.QueueStepNameBytesMax) : null;
-        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep };
+        IReadOnlyList<QueueJobWait>? _waits = r.More && r.Flag() ? r.List(r.U32(), 6, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, ReadQueueJobWait) : null;
+        bool? _superseded = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded };
+    }
+}
+
+/// <summary>One cause for which a job waits.</summary>
+internal sealed record QueueJobWait
+{
+    /// <summary>
+    /// One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+    /// concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    /// queue_wait_cause_bytes_max bytes.
+    /// </summary>
+    public required string Cause { get; init; }
+
+    /// <summary>The ID of the job that it waits for, if there is one.</summary>
+    public ulong? HeldBy { get; init; }
+
+    /// <summary>When this cause ends, if that is known. The job may then wait for another.</summary>
+    public ulong? NotBefore { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueJobWait(Writer w, QueueJobWait v)
+    {
+        w.Field("cause", "queue_wait_cause_bytes_max").Text(v.Cause, Bounds.QueueWaitCauseBytesMax);
+        w.Flag(v.HeldBy is not null);
+        if (v.HeldBy is { } _heldBy)
+        {
+            w.Field("held_by", "").U64(_heldBy);
+        }
+        w.Flag(v.NotBefore is not null);
+        if (v.NotBefore is { } _notBefore)
+        {
+            w.Field("not_before", "").U64(_notBefore);
+        }
+    }
+
+    public static QueueJobWait ReadQueueJobWait(Reader r)
+    {
+        string _cause = r.Text(Bounds.QueueWaitCauseBytesMax);
+        ulong? _heldBy = r.Flag() ? r.U64() : null;
+        ulong? _notBefore = r.Flag() ? r.U64() : null;
+        return new() { Cause = _cause, HeldBy = _heldBy, NotBefore = _notBefore };
     }
 }
 
@@ -1663,6 +1732,36 @@ internal static partial class Codecs
         string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
         int? _priority = r.Flag() ? r.I32() : null;
         return new() { Index = _index, Blocked = _blocked, Group = _group, Unique = _unique, Priority = _priority };
+    }
+}
+
+/// <summary>The fields of one message_info that need job_states.</summary>
+internal sealed record QueueMessageInfoJobStates
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>Whether it is a dead letter, and a newer job with its unique key has completed.</summary>
+    public bool? Superseded { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueMessageInfoJobStates(Writer w, QueueMessageInfoJobStates v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Superseded is not null);
+        if (v.Superseded is { } _superseded)
+        {
+            w.Flag(_superseded);
+        }
+    }
+
+    public static QueueMessageInfoJobStates ReadQueueMessageInfoJobStates(Reader r)
+    {
+        uint _index = r.U32();
+        bool? _superseded = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, Superseded = _superseded };
     }
 }
 
@@ -3090,6 +3189,12 @@ internal static partial class Codecs
                 new QueueMessageInfoJobSteering { Index = index, Blocked = one.Blocked, Group = one.Group, Unique = one.Unique, Priority = one.Priority },
             _ => null,
         });
+        var _messagesJobStates_split = Writer.Split(v.Messages, (item, index) => item switch
+        {
+            QueueMessageInfo one when one.Superseded is not null =>
+                new QueueMessageInfoJobStates { Index = index, Superseded = one.Superseded },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -3098,12 +3203,19 @@ internal static partial class Codecs
         w.Field("messages", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Messages.Count);
         w.List(v.Messages, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueMessageInfo);
-        if (_messagesJobSteering_split is not null) w.Flag(_messagesJobSteering_split is not null);
+        if (_messagesJobSteering_split is not null || _messagesJobStates_split is not null) w.Flag(_messagesJobSteering_split is not null);
         if (_messagesJobSteering_split is { } _messagesJobSteering)
         {
             w.Field("messages_job_steering", "queue_batch_max", "reply_value_max");
             w.U32((uint)_messagesJobSteering.Count);
             w.List(_messagesJobSteering, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueMessageInfoJobSteering);
+        }
+        if (_messagesJobStates_split is not null) w.Flag(_messagesJobStates_split is not null);
+        if (_messagesJobStates_split is { } _messagesJobStates)
+        {
+            w.Field("messages_job_states", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_messagesJobStates.Count);
+            w.List(_messagesJobStates, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueMessageInfoJobStates);
         }
     }
 
@@ -3121,6 +3233,18 @@ internal static partial class Codecs
                 (item, later) => item switch
                 {
                     QueueMessageInfo one => one with { Blocked = later.Blocked, Group = later.Group, Unique = later.Unique, Priority = later.Priority },
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _messages = r.Merge(
+                _messages,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueMessageInfoJobStates),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueMessageInfo one => one with { Superseded = later.Superseded },
                     _ => null,
                 });
         }
@@ -3406,6 +3530,18 @@ internal sealed record QueueConfigureRequest
     /// for none. It needs write access to that stream; at most route_bytes_max bytes.
     /// </summary>
     public string? Endings { get; init; }
+
+    /// <summary>
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate; at most queue_rate_max.
+    /// </summary>
+    public uint? GroupBurst { get; init; }
+
+    /// <summary>
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job.
+    /// </summary>
+    public uint? GroupMaxWaiting { get; init; }
 }
 
 internal static partial class Codecs
@@ -3468,25 +3604,35 @@ internal static partial class Codecs
         {
             w.Field("keep_dead", "queue_keep_ms_max").U64(w.Within(_keepDead, 0, Bounds.QueueKeepMsMax));
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "queue_rate_max").U32(w.Within(_groupRate, 0, Bounds.QueueRateMax));
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "queue_rate_period_ms_max").U64(w.Within(_groupRatePeriod, 0, Bounds.QueueRatePeriodMsMax));
         }
-        if (v.HoldOnDead is not null || v.Endings is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
+        }
+        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupBurst is not null);
+        if (v.GroupBurst is { } _groupBurst)
+        {
+            w.Field("group_burst", "queue_rate_max").U32(w.Within(_groupBurst, 0, Bounds.QueueRateMax));
+        }
+        if (v.GroupMaxWaiting is not null) w.Flag(v.GroupMaxWaiting is not null);
+        if (v.GroupMaxWaiting is { } _groupMaxWaiting)
+        {
+            w.Field("group_max_waiting", "").U32(_groupMaxWaiting);
         }
     }
 
@@ -3508,7 +3654,9 @@ internal static partial class Codecs
         ulong? _groupRatePeriod = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRatePeriodMsMax) : null;
         bool? _holdOnDead = r.More && r.Flag() ? r.Flag() : null;
         string? _endings = r.More && r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
-        return new() { Route = _route, Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings };
+        uint? _groupBurst = r.More && r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
+        uint? _groupMaxWaiting = r.More && r.Flag() ? r.U32() : null;
+        return new() { Route = _route, Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting };
     }
 }
 
@@ -3664,6 +3812,18 @@ internal sealed record QueueInfoReply
 
     /// <summary>The limit for which they have waited longest; at most queue_reason_bytes_max bytes.</summary>
     public string? RoomCause { get; init; }
+
+    /// <summary>
+    /// The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    /// deliveries than group_rate; at most queue_rate_max.
+    /// </summary>
+    public uint? GroupBurst { get; init; }
+
+    /// <summary>
+    /// The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    /// children of a job.
+    /// </summary>
+    public uint? GroupMaxWaiting { get; init; }
 }
 
 internal static partial class Codecs
@@ -3695,105 +3855,115 @@ internal static partial class Codecs
         {
             w.Field("held_for", "").U64(_heldFor);
         }
-        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Oldest is not null);
+        if (v.Oldest is not null || v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Oldest is not null);
         if (v.Oldest is { } _oldest)
         {
             w.Field("oldest", "").U64(_oldest);
         }
-        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.ReadyStall is not null);
+        if (v.ReadyStall is not null || v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.ReadyStall is not null);
         if (v.ReadyStall is { } _readyStall)
         {
             WriteQueueStall(w, _readyStall);
         }
-        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.BlockedStall is not null);
+        if (v.BlockedStall is not null || v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.BlockedStall is not null);
         if (v.BlockedStall is { } _blockedStall)
         {
             WriteQueueStall(w, _blockedStall);
         }
-        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HeldSlots is not null);
+        if (v.HeldSlots is not null || v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HeldSlots is not null);
         if (v.HeldSlots is { } _heldSlots)
         {
             w.Field("held_slots", "").U64(_heldSlots);
         }
-        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HeldSlot is not null);
+        if (v.HeldSlot is not null || v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HeldSlot is not null);
         if (v.HeldSlot is { } _heldSlot)
         {
             WriteQueueHeldSlot(w, _heldSlot);
         }
-        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.GroupRate is not null);
+        if (v.GroupRate is not null || v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRate is not null);
         if (v.GroupRate is { } _groupRate)
         {
             w.Field("group_rate", "").U32(_groupRate);
         }
-        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.GroupRatePeriod is not null);
+        if (v.GroupRatePeriod is not null || v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupRatePeriod is not null);
         if (v.GroupRatePeriod is { } _groupRatePeriod)
         {
             w.Field("group_rate_period", "").U64(_groupRatePeriod);
         }
-        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.HoldOnDead is not null);
+        if (v.HoldOnDead is not null || v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.HoldOnDead is not null);
         if (v.HoldOnDead is { } _holdOnDead)
         {
             w.Flag(_holdOnDead);
         }
-        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Endings is not null);
+        if (v.Endings is not null || v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Endings is not null);
         if (v.Endings is { } _endings)
         {
             w.Field("endings", "route_bytes_max").Text(_endings, Bounds.RouteBytesMax);
         }
-        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PausedUntil is not null);
+        if (v.PausedUntil is not null || v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PausedUntil is not null);
         if (v.PausedUntil is { } _pausedUntil)
         {
             w.Field("paused_until", "").U64(_pausedUntil);
         }
-        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PausedGroups is not null);
+        if (v.PausedGroups is not null || v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PausedGroups is not null);
         if (v.PausedGroups is { } _pausedGroups)
         {
             w.Field("paused_groups", "").U64(_pausedGroups);
         }
-        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.DeadHeldGroups is not null);
+        if (v.DeadHeldGroups is not null || v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.DeadHeldGroups is not null);
         if (v.DeadHeldGroups is { } _deadHeldGroups)
         {
             w.Field("dead_held_groups", "").U64(_deadHeldGroups);
         }
-        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.RateLimitedGroups is not null);
+        if (v.RateLimitedGroups is not null || v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.RateLimitedGroups is not null);
         if (v.RateLimitedGroups is { } _rateLimitedGroups)
         {
             w.Field("rate_limited_groups", "").U64(_rateLimitedGroups);
         }
-        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.PendingEndings is not null);
+        if (v.PendingEndings is not null || v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.PendingEndings is not null);
         if (v.PendingEndings is { } _pendingEndings)
         {
             w.Field("pending_endings", "").U64(_pendingEndings);
         }
-        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGaps is not null);
+        if (v.EndingGaps is not null || v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGaps is not null);
         if (v.EndingGaps is { } _endingGaps)
         {
             w.Field("ending_gaps", "").U64(_endingGaps);
         }
-        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGapAt is not null);
+        if (v.EndingGapAt is not null || v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGapAt is not null);
         if (v.EndingGapAt is { } _endingGapAt)
         {
             w.Field("ending_gap_at", "").U64(_endingGapAt);
         }
-        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.EndingGapCause is not null);
+        if (v.EndingGapCause is not null || v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.EndingGapCause is not null);
         if (v.EndingGapCause is { } _endingGapCause)
         {
             w.Field("ending_gap_cause", "queue_reason_bytes_max").Text(_endingGapCause, Bounds.QueueReasonBytesMax);
         }
-        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.Suspended is not null);
+        if (v.Suspended is not null || v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.Suspended is not null);
         if (v.Suspended is { } _suspended)
         {
             w.Field("suspended", "").U64(_suspended);
         }
-        if (v.WaitingForRoom is not null || v.RoomCause is not null) w.Flag(v.WaitingForRoom is not null);
+        if (v.WaitingForRoom is not null || v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.WaitingForRoom is not null);
         if (v.WaitingForRoom is { } _waitingForRoom)
         {
             w.Field("waiting_for_room", "").U64(_waitingForRoom);
         }
-        if (v.RoomCause is not null) w.Flag(v.RoomCause is not null);
+        if (v.RoomCause is not null || v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.RoomCause is not null);
         if (v.RoomCause is { } _roomCause)
         {
             w.Field("room_cause", "queue_reason_bytes_max").Text(_roomCause, Bounds.QueueReasonBytesMax);
+        }
+        if (v.GroupBurst is not null || v.GroupMaxWaiting is not null) w.Flag(v.GroupBurst is not null);
+        if (v.GroupBurst is { } _groupBurst)
+        {
+            w.Field("group_burst", "queue_rate_max").U32(w.Within(_groupBurst, 0, Bounds.QueueRateMax));
+        }
+        if (v.GroupMaxWaiting is not null) w.Flag(v.GroupMaxWaiting is not null);
+        if (v.GroupMaxWaiting is { } _groupMaxWaiting)
+        {
+            w.Field("group_max_waiting", "").U32(_groupMaxWaiting);
         }
     }
 
@@ -3832,7 +4002,9 @@ internal static partial class Codecs
         ulong? _suspended = r.More && r.Flag() ? r.U64() : null;
         ulong? _waitingForRoom = r.More && r.Flag() ? r.U64() : null;
         string? _roomCause = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause };
+        uint? _groupBurst = r.More && r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
+        uint? _groupMaxWaiting = r.More && r.Flag() ? r.U32() : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor, Oldest = _oldest, ReadyStall = _readyStall, BlockedStall = _blockedStall, HeldSlots = _heldSlots, HeldSlot = _heldSlot, GroupRate = _groupRate, GroupRatePeriod = _groupRatePeriod, HoldOnDead = _holdOnDead, Endings = _endings, PausedUntil = _pausedUntil, PausedGroups = _pausedGroups, DeadHeldGroups = _deadHeldGroups, RateLimitedGroups = _rateLimitedGroups, PendingEndings = _pendingEndings, EndingGaps = _endingGaps, EndingGapAt = _endingGapAt, EndingGapCause = _endingGapCause, Suspended = _suspended, WaitingForRoom = _waitingForRoom, RoomCause = _roomCause, GroupBurst = _groupBurst, GroupMaxWaiting = _groupMaxWaiting };
     }
 }
 
@@ -3909,7 +4081,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of a job.
-/// Rules: Q-70.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetRequest
 {
@@ -3938,7 +4110,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Read the record of a job.
-/// Rules: Q-70.
+/// Rules.
 /// </summary>
 internal sealed record QueueGetReply
 {
@@ -5327,6 +5499,108 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Requeue one dead letter.
+/// Rules: Q-186.
+/// </summary>
+internal sealed record QueueRetryDeadLetterRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the dead letter.</summary>
+    public required ulong MessageId { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRetryDeadLetterRequest(Writer w, QueueRetryDeadLetterRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+    }
+
+    public static QueueRetryDeadLetterRequest ReadQueueRetryDeadLetterRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        return new() { Route = _route, MessageId = _messageId };
+    }
+}
+
+/// <summary>
+/// Requeue one dead letter.
+/// Rules: Q-186.
+/// </summary>
+internal sealed record QueueRetryDeadLetterReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRetryDeadLetterReply(Writer w, QueueRetryDeadLetterReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueRetryDeadLetterReply ReadQueueRetryDeadLetterReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Remove one dead letter.
+/// Rules: Q-186.
+/// </summary>
+internal sealed record QueueDropDeadLetterRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the dead letter.</summary>
+    public required ulong MessageId { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDropDeadLetterRequest(Writer w, QueueDropDeadLetterRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+    }
+
+    public static QueueDropDeadLetterRequest ReadQueueDropDeadLetterRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        return new() { Route = _route, MessageId = _messageId };
+    }
+}
+
+/// <summary>
+/// Remove one dead letter.
+/// Rules: Q-186.
+/// </summary>
+internal sealed record QueueDropDeadLetterReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDropDeadLetterReply(Writer w, QueueDropDeadLetterReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueDropDeadLetterReply ReadQueueDropDeadLetterReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -5705,7 +5979,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobControl | (request.GroupRate is null ? 0 : Capability.JobSteering) | (request.GroupRatePeriod is null ? 0 : Capability.JobSteering) | (request.HoldOnDead is null ? 0 : Capability.JobSteering) | (request.Endings is null ? 0 : Capability.JobSteering),
+        Needs = request => Capability.JobControl | (request.GroupRate is null ? 0 : Capability.JobSteering) | (request.GroupRatePeriod is null ? 0 : Capability.JobSteering) | (request.HoldOnDead is null ? 0 : Capability.JobSteering) | (request.Endings is null ? 0 : Capability.JobSteering) | (request.GroupBurst is null ? 0 : Capability.JobStates) | (request.GroupMaxWaiting is null ? 0 : Capability.JobStates),
         Request = new(Codecs.WriteQueueConfigureRequest, Codecs.ReadQueueConfigureRequest),
         Reply = new(Codecs.WriteQueueConfigureReply, Codecs.ReadQueueConfigureReply),
     };
@@ -5749,7 +6023,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the record of a job.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
-    /// Rules: Q-70.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueGetRequest, QueueGetReply> QueueGet = new()
     {
@@ -6122,6 +6396,44 @@ internal static partial class Operations
         Needs = request => Capability.FlowScope,
         Request = new(Codecs.WriteQueueSignalRequest, Codecs.ReadQueueSignalRequest),
         Reply = new(Codecs.WriteQueueSignalReply, Codecs.ReadQueueSignalReply),
+    };
+
+    /// <summary>
+    /// Requeue one dead letter.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+    /// Rules: Q-186.
+    /// </summary>
+    public static readonly Operation<QueueRetryDeadLetterRequest, QueueRetryDeadLetterReply> QueueRetryDeadLetter = new()
+    {
+        Name = "queue.retry_dead",
+        Domain = "queue",
+        Type = 262,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobStates,
+        Request = new(Codecs.WriteQueueRetryDeadLetterRequest, Codecs.ReadQueueRetryDeadLetterRequest),
+        Reply = new(Codecs.WriteQueueRetryDeadLetterReply, Codecs.ReadQueueRetryDeadLetterReply),
+    };
+
+    /// <summary>
+    /// Remove one dead letter.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.message_not_dead, queue.backend_error.
+    /// Rules: Q-186.
+    /// </summary>
+    public static readonly Operation<QueueDropDeadLetterRequest, QueueDropDeadLetterReply> QueueDropDeadLetter = new()
+    {
+        Name = "queue.drop_dead",
+        Domain = "queue",
+        Type = 263,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobStates,
+        Request = new(Codecs.WriteQueueDropDeadLetterRequest, Codecs.ReadQueueDropDeadLetterRequest),
+        Reply = new(Codecs.WriteQueueDropDeadLetterReply, Codecs.ReadQueueDropDeadLetterReply),
     };
 
     /// <summary>

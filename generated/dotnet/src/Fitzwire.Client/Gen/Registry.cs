@@ -96,6 +96,8 @@ internal static class Registry
         249 => RecordClass.Control,
         260 => RecordClass.Request,
         261 => RecordClass.Request,
+        262 => RecordClass.Request,
+        263 => RecordClass.Request,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,

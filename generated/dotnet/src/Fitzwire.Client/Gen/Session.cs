@@ -132,12 +132,18 @@ internal enum Capability : ulong
     /// attempts or is ended early.
     /// </summary>
     FlowScope = 0x10000000000,
+
+    /// <summary>
+    /// Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
+    /// waiting jobs.
+    /// </summary>
+    JobStates = 0x20000000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x1ffffff000f;
+    public const Capability Announced = (Capability)0x3ffffff000f;
 }
 
 internal static class Refusals

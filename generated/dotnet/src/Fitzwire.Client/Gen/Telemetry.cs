@@ -243,6 +243,12 @@ public static class FitzTelemetry
     /// <summary>Give a value to a job's next wait with a name.</summary>
     public const string QueueSignalOperation = "queue.signal";
 
+    /// <summary>Requeue one dead letter.</summary>
+    public const string QueueRetryDeadOperation = "queue.retry_dead";
+
+    /// <summary>Remove one dead letter.</summary>
+    public const string QueueDropDeadOperation = "queue.drop_dead";
+
     /// <summary>Remove a resource with all its records.</summary>
     public const string StreamDeleteOperation = "stream.delete";
 

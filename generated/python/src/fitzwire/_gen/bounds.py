@@ -703,6 +703,18 @@ QUEUE_KEEP_MS_MAX: Final = 31536000000
 QUEUE_STALL_MS: Final = 300000
 """Ms, per wait of a ready or blocked job."""
 
+QUEUE_OVERTAKEN_MS: Final = 0
+"""Ms, 0 for queue_stall_ms, per how far a unique key falls behind its group."""
+
+QUEUE_WAIT_CAUSES_MAX: Final = 32
+"""Causes, per record of a job."""
+
+QUEUE_WAITS_BYTES_MAX: Final = 2048
+"""Bytes, per causes in the record of a job."""
+
+QUEUE_WAIT_CAUSE_BYTES_MAX: Final = 32
+"""Bytes, per name of a cause in the record of a job."""
+
 QUEUE_RECORDS_MAX: Final = 1000000
 """Records of finished jobs, per family."""
 

@@ -16,6 +16,7 @@ from .queue_methods import (
     QueueHeldSlot,
     QueueInfo,
     QueueJobRecord,
+    QueueJobWait,
     QueueKeyLimits,
     QueueMessageInfo,
     QueueParent,
@@ -136,6 +137,7 @@ def show_queue_message_info(r: QueueMessageInfo) -> Any:
         "group": r.group,
         "unique": r.unique,
         "priority": None if r.priority is None else str(r.priority),
+        "superseded": str(r.superseded).lower(),
     }
 
 
@@ -214,6 +216,16 @@ def show_queue_info(r: QueueInfo) -> Any:
         "suspended": None if r.suspended is None else str(r.suspended),
         "waiting_for_room": None if r.waiting_for_room is None else str(r.waiting_for_room),
         "room_cause": None if r.room_cause is None else r.room_cause,
+        "group_burst": None if r.group_burst is None else str(r.group_burst),
+        "group_max_waiting": None if r.group_max_waiting is None else str(r.group_max_waiting),
+    }
+
+
+def show_queue_job_wait(r: QueueJobWait) -> Any:
+    return {
+        "cause": r.cause,
+        "held_by": None if r.held_by is None else str(r.held_by),
+        "not_before": None if r.not_before is None else str(_encode_instant("not_before", r.not_before)),
     }
 
 
@@ -237,6 +249,8 @@ def show_queue_job_record(r: QueueJobRecord) -> Any:
         "parent": None if r.parent is None else show_queue_parent(r.parent),
         "depth": None if r.depth is None else str(r.depth),
         "awaited_step": r.awaited_step,
+        "waits": [show_queue_job_wait(one) for one in r.waits],
+        "superseded": str(r.superseded).lower(),
     }
 
 
@@ -626,6 +640,10 @@ async def call_Queue_configure(client: Client, v: dict[str, Any]) -> Any:
         given["hold_on_dead"] = v["hold_on_dead"] == "true"
     if "endings" in v:
         given["endings"] = v["endings"]
+    if "group_burst" in v:
+        given["group_burst"] = int(v["group_burst"])
+    if "group_max_waiting" in v:
+        given["group_max_waiting"] = int(v["group_max_waiting"])
     await client.queue.configure(**given)
 
 
@@ -834,6 +852,24 @@ async def call_Queue_signal(client: Client, v: dict[str, Any]) -> Any:
     if "key" in v:
         given["key"] = v["key"]
     return show_queue_signal_receipt(await client.queue.signal(**given))
+
+
+async def call_Queue_retry_dead(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    await client.queue.retry_dead(**given)
+
+
+async def call_Queue_drop_dead(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    await client.queue.drop_dead(**given)
 
 
 async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
@@ -1058,6 +1094,8 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.steps": call_Queue_steps,
     "queue.step_jobs": call_Queue_step_jobs,
     "queue.signal": call_Queue_signal,
+    "queue.retry_dead": call_Queue_retry_dead,
+    "queue.drop_dead": call_Queue_drop_dead,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
     "stream.create_consumer": call_Stream_create_consumer,

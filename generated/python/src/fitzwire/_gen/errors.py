@@ -272,6 +272,8 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     4011: Meaning("queue.subscription_limit", SubscriptionLimit, "never", "rejected"),
     4012: Meaning("queue.sequence_gap", QueueError, "never", "rejected"),
     4013: Meaning("queue.message_not_waiting", QueueError, "never", "rejected"),
+    4014: Meaning("queue.message_not_dead", QueueError, "never", "rejected"),
+    4015: Meaning("queue.retry_blocked", QueueError, "never", "rejected"),
     5001: Meaning("lease.held", LeaseHeld, "backoff", "rejected"),
     5002: Meaning("lease.invalid_fence", LeaseFenced, "never", "rejected"),
     5003: Meaning("lease.expired", LeaseExpired, "never", "rejected"),

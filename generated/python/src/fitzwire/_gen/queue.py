@@ -38,6 +38,9 @@ from .bounds import (
     QUEUE_RETRY_DELAY_MS_MAX,
     QUEUE_STEP_NAME_BYTES_MAX,
     QUEUE_UNIQUE_BYTES_MAX,
+    QUEUE_WAITS_BYTES_MAX,
+    QUEUE_WAIT_CAUSES_MAX,
+    QUEUE_WAIT_CAUSE_BYTES_MAX,
     QUEUE_WORKER_PAUSE_MS_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
@@ -506,6 +509,8 @@ class QueueMessageInfo:
     """Its unique key, if it has one; at most queue_unique_bytes_max bytes."""
     priority: int | None = None
     """Its priority, unless that is 0."""
+    superseded: bool | None = None
+    """Whether it is a dead letter, and a newer job with its unique key has completed."""
 
 
 def write_queue_message_info(w: Writer, v: QueueMessageInfo) -> None:
@@ -735,6 +740,12 @@ class QueueJobRecord:
     """How many ancestors it has, if any."""
     awaited_step: str | None = None
     """The step that it waits for, or waited for when it became a dead letter; at most queue_step_name_bytes_max bytes."""
+    waits: tuple[QueueJobWait, ...] | None = None
+    """Every cause for which it waits. A job that has been ready for less than a second may have none; at most
+    queue_wait_causes_max items, at most queue_waits_bytes_max bytes.
+    """
+    superseded: bool | None = None
+    """Whether it is a dead letter, and a newer job with its unique key has completed."""
 
 
 def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
@@ -764,16 +775,28 @@ def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
     if v.parent is not None:
         w.flag(True)
         write_queue_parent(w, v.parent)
-    elif v.depth is not None or v.awaited_step is not None:
+    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None:
         w.flag(False)
     if v.depth is not None:
         w.flag(True)
         w.field("depth", "").u32(v.depth)
-    elif v.awaited_step is not None:
+    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None:
         w.flag(False)
     if v.awaited_step is not None:
         w.flag(True)
         w.field("awaited_step", "queue_step_name_bytes_max").text(v.awaited_step, QUEUE_STEP_NAME_BYTES_MAX)
+    elif v.waits is not None or v.superseded is not None:
+        w.flag(False)
+    if v.waits is not None:
+        w.flag(True)
+        w.field("waits", "queue_wait_causes_max", "queue_waits_bytes_max")
+        w.u32(len(v.waits))
+        w.items(v.waits, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, write_queue_job_wait)
+    elif v.superseded is not None:
+        w.flag(False)
+    if v.superseded is not None:
+        w.flag(True)
+        w.flag(v.superseded)
 
 
 def read_queue_job_record(r: Reader) -> QueueJobRecord:
@@ -795,6 +818,8 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
     _parent = read_queue_parent(r) if r.more and r.flag() else None
     _depth = r.u32() if r.more and r.flag() else None
     _awaited_step = r.text(QUEUE_STEP_NAME_BYTES_MAX) if r.more and r.flag() else None
+    _waits = r.items(r.u32(), 6, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, read_queue_job_wait) if r.more and r.flag() else None
+    _superseded = r.flag() if r.more and r.flag() else None
     return QueueJobRecord(
         id=_id,
         state=_state,
@@ -814,7 +839,41 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
         parent=_parent,
         depth=_depth,
         awaited_step=_awaited_step,
+        waits=_waits,
+        superseded=_superseded,
     )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueJobWait:
+    """One cause for which a job waits."""
+
+    cause: str
+    """One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+    concurrency, rate, no_worker, stranded and backlog. A later release may add causes; at most
+    queue_wait_cause_bytes_max bytes.
+    """
+    held_by: int | None = None
+    """The ID of the job that it waits for, if there is one."""
+    not_before: int | None = None
+    """When this cause ends, if that is known. The job may then wait for another."""
+
+
+def write_queue_job_wait(w: Writer, v: QueueJobWait) -> None:
+    w.field("cause", "queue_wait_cause_bytes_max").text(v.cause, QUEUE_WAIT_CAUSE_BYTES_MAX)
+    w.flag(v.held_by is not None)
+    if v.held_by is not None:
+        w.field("held_by", "").u64(v.held_by)
+    w.flag(v.not_before is not None)
+    if v.not_before is not None:
+        w.field("not_before", "").u64(v.not_before)
+
+
+def read_queue_job_wait(r: Reader) -> QueueJobWait:
+    _cause = r.text(QUEUE_WAIT_CAUSE_BYTES_MAX)
+    _held_by = r.u64() if r.flag() else None
+    _not_before = r.u64() if r.flag() else None
+    return QueueJobWait(cause=_cause, held_by=_held_by, not_before=_not_before)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1378,6 +1437,29 @@ def read_queue_message_info_job_steering(r: Reader) -> QueueMessageInfoJobSteeri
     _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
     _priority = r.i32() if r.flag() else None
     return QueueMessageInfoJobSteering(index=_index, blocked=_blocked, group=_group, unique=_unique, priority=_priority)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueMessageInfoJobStates:
+    """The fields of one message_info that need job_states."""
+
+    index: int
+    """The item, from 0."""
+    superseded: bool | None = None
+    """Whether it is a dead letter, and a newer job with its unique key has completed."""
+
+
+def write_queue_message_info_job_states(w: Writer, v: QueueMessageInfoJobStates) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.superseded is not None)
+    if v.superseded is not None:
+        w.flag(v.superseded)
+
+
+def read_queue_message_info_job_states(r: Reader) -> QueueMessageInfoJobStates:
+    _index = r.u32()
+    _superseded = r.flag() if r.flag() else None
+    return QueueMessageInfoJobStates(index=_index, superseded=_superseded)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2503,6 +2585,11 @@ def write_queue_peek_reply(w: Writer, v: QueuePeekReply) -> None:
         if item.blocked is not None or item.group is not None or item.unique is not None or item.priority is not None:
             _messages_job_steering.append(QueueMessageInfoJobSteering(index=index, blocked=item.blocked, group=item.group, unique=item.unique, priority=item.priority))
     _messages_job_steering = _messages_job_steering or None
+    _messages_job_states: list[QueueMessageInfoJobStates] | None = []
+    for index, item in enumerate(v.messages):
+        if item.superseded is not None:
+            _messages_job_states.append(QueueMessageInfoJobStates(index=index, superseded=item.superseded))
+    _messages_job_states = _messages_job_states or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -2515,6 +2602,13 @@ def write_queue_peek_reply(w: Writer, v: QueuePeekReply) -> None:
         w.field("messages_job_steering", "queue_batch_max", "reply_value_max")
         w.u32(len(_messages_job_steering))
         w.items(_messages_job_steering, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_message_info_job_steering)
+    elif _messages_job_states is not None:
+        w.flag(False)
+    if _messages_job_states is not None:
+        w.flag(True)
+        w.field("messages_job_states", "queue_batch_max", "reply_value_max")
+        w.u32(len(_messages_job_states))
+        w.items(_messages_job_states, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_message_info_job_states)
 
 
 def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
@@ -2527,6 +2621,9 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
             item.group = later.group
             item.unique = later.unique
             item.priority = later.priority
+    if r.more and r.flag():
+        for later, item in r.later(_messages, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_message_info_job_states)):
+            item.superseded = later.superseded
     return QueuePeekReply(next=_next, messages=_messages)
 
 
@@ -2733,6 +2830,14 @@ class QueueConfigureRequest:
     """The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter, or empty for
     none. It needs write access to that stream; at most route_bytes_max bytes.
     """
+    group_burst: int | None = None
+    """The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    deliveries than group_rate; at most queue_rate_max.
+    """
+    group_max_waiting: int | None = None
+    """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    children of a job.
+    """
 
 
 def write_queue_configure_request(w: Writer, v: QueueConfigureRequest) -> None:
@@ -2773,21 +2878,31 @@ def write_queue_configure_request(w: Writer, v: QueueConfigureRequest) -> None:
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "queue_rate_max").u32(w.within(v.group_rate, 0, QUEUE_RATE_MAX))
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "queue_rate_period_ms_max").u64(w.within(v.group_rate_period, 0, QUEUE_RATE_PERIOD_MS_MAX))
-    elif v.hold_on_dead is not None or v.endings is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None:
+    elif v.endings is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
+    elif v.group_burst is not None or v.group_max_waiting is not None:
+        w.flag(False)
+    if v.group_burst is not None:
+        w.flag(True)
+        w.field("group_burst", "queue_rate_max").u32(w.within(v.group_burst, 0, QUEUE_RATE_MAX))
+    elif v.group_max_waiting is not None:
+        w.flag(False)
+    if v.group_max_waiting is not None:
+        w.flag(True)
+        w.field("group_max_waiting", "").u32(v.group_max_waiting)
 
 
 def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
@@ -2807,6 +2922,8 @@ def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
     _group_rate_period = r.within(r.u64(), 0, QUEUE_RATE_PERIOD_MS_MAX) if r.more and r.flag() else None
     _hold_on_dead = r.flag() if r.more and r.flag() else None
     _endings = r.text(ROUTE_BYTES_MAX) if r.more and r.flag() else None
+    _group_burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.more and r.flag() else None
+    _group_max_waiting = r.u32() if r.more and r.flag() else None
     return QueueConfigureRequest(
         route=_route,
         paused=_paused,
@@ -2824,6 +2941,8 @@ def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
         group_rate_period=_group_rate_period,
         hold_on_dead=_hold_on_dead,
         endings=_endings,
+        group_burst=_group_burst,
+        group_max_waiting=_group_max_waiting,
     )
 
 
@@ -2934,6 +3053,14 @@ class QueueInfoReply:
     """How many of the delayed jobs wait until there is room for their next step, if any."""
     room_cause: str | None = None
     """The limit for which they have waited longest; at most queue_reason_bytes_max bytes."""
+    group_burst: int | None = None
+    """The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    deliveries than group_rate; at most queue_rate_max.
+    """
+    group_max_waiting: int | None = None
+    """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    children of a job.
+    """
 
 
 def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
@@ -2959,101 +3086,111 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     if v.oldest is not None:
         w.flag(True)
         w.field("oldest", "").u64(v.oldest)
-    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.ready_stall is not None or v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.ready_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.ready_stall)
-    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.blocked_stall is not None or v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.blocked_stall is not None:
         w.flag(True)
         write_queue_stall(w, v.blocked_stall)
-    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.held_slots is not None or v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.held_slots is not None:
         w.flag(True)
         w.field("held_slots", "").u64(v.held_slots)
-    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.held_slot is not None or v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.held_slot is not None:
         w.flag(True)
         write_queue_held_slot(w, v.held_slot)
-    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.group_rate is not None or v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.group_rate is not None:
         w.flag(True)
         w.field("group_rate", "").u32(v.group_rate)
-    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.group_rate_period is not None or v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.group_rate_period is not None:
         w.flag(True)
         w.field("group_rate_period", "").u64(v.group_rate_period)
-    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.hold_on_dead is not None or v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.hold_on_dead is not None:
         w.flag(True)
         w.flag(v.hold_on_dead)
-    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.endings is not None or v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.endings is not None:
         w.flag(True)
         w.field("endings", "route_bytes_max").text(v.endings, ROUTE_BYTES_MAX)
-    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.paused_until is not None or v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.paused_until is not None:
         w.flag(True)
         w.field("paused_until", "").u64(v.paused_until)
-    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.paused_groups is not None or v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.paused_groups is not None:
         w.flag(True)
         w.field("paused_groups", "").u64(v.paused_groups)
-    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.dead_held_groups is not None or v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.dead_held_groups is not None:
         w.flag(True)
         w.field("dead_held_groups", "").u64(v.dead_held_groups)
-    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.rate_limited_groups is not None or v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.rate_limited_groups is not None:
         w.flag(True)
         w.field("rate_limited_groups", "").u64(v.rate_limited_groups)
-    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.pending_endings is not None or v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.pending_endings is not None:
         w.flag(True)
         w.field("pending_endings", "").u64(v.pending_endings)
-    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.ending_gaps is not None or v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.ending_gaps is not None:
         w.flag(True)
         w.field("ending_gaps", "").u64(v.ending_gaps)
-    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.ending_gap_at is not None or v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.ending_gap_at is not None:
         w.flag(True)
         w.field("ending_gap_at", "").u64(v.ending_gap_at)
-    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.ending_gap_cause is not None or v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.ending_gap_cause is not None:
         w.flag(True)
         w.field("ending_gap_cause", "queue_reason_bytes_max").text(v.ending_gap_cause, QUEUE_REASON_BYTES_MAX)
-    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.suspended is not None or v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.suspended is not None:
         w.flag(True)
         w.field("suspended", "").u64(v.suspended)
-    elif v.waiting_for_room is not None or v.room_cause is not None:
+    elif v.waiting_for_room is not None or v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.waiting_for_room is not None:
         w.flag(True)
         w.field("waiting_for_room", "").u64(v.waiting_for_room)
-    elif v.room_cause is not None:
+    elif v.room_cause is not None or v.group_burst is not None or v.group_max_waiting is not None:
         w.flag(False)
     if v.room_cause is not None:
         w.flag(True)
         w.field("room_cause", "queue_reason_bytes_max").text(v.room_cause, QUEUE_REASON_BYTES_MAX)
+    elif v.group_burst is not None or v.group_max_waiting is not None:
+        w.flag(False)
+    if v.group_burst is not None:
+        w.flag(True)
+        w.field("group_burst", "queue_rate_max").u32(w.within(v.group_burst, 0, QUEUE_RATE_MAX))
+    elif v.group_max_waiting is not None:
+        w.flag(False)
+    if v.group_max_waiting is not None:
+        w.flag(True)
+        w.field("group_max_waiting", "").u32(v.group_max_waiting)
 
 
 def read_queue_info_reply(r: Reader) -> QueueInfoReply:
@@ -3090,6 +3227,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _suspended = r.u64() if r.more and r.flag() else None
     _waiting_for_room = r.u64() if r.more and r.flag() else None
     _room_cause = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
+    _group_burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.more and r.flag() else None
+    _group_max_waiting = r.u32() if r.more and r.flag() else None
     return QueueInfoReply(
         ready=_ready,
         delayed=_delayed,
@@ -3123,6 +3262,8 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         suspended=_suspended,
         waiting_for_room=_waiting_for_room,
         room_cause=_room_cause,
+        group_burst=_group_burst,
+        group_max_waiting=_group_max_waiting,
     )
 
 
@@ -3183,7 +3324,7 @@ def read_queue_purge_reply(r: Reader) -> QueuePurgeReply:
 @dataclass(slots=True, kw_only=True)
 class QueueGetRequest:
     """Read the record of a job.
-    Rules: Q-70.
+    Rules: Q-70, Q-185.
     """
 
     route: str
@@ -3206,7 +3347,7 @@ def read_queue_get_request(r: Reader) -> QueueGetRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueGetReply:
     """Read the record of a job.
-    Rules: Q-70.
+    Rules: Q-70, Q-185.
     """
 
     record: QueueJobRecord
@@ -4285,6 +4426,84 @@ def read_queue_signal_reply(r: Reader) -> QueueSignalReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueRetryDeadLetterRequest:
+    """Requeue one dead letter.
+    Rules: Q-186.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the dead letter."""
+
+
+def write_queue_retry_dead_letter_request(w: Writer, v: QueueRetryDeadLetterRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_retry_dead_letter_request(r: Reader) -> QueueRetryDeadLetterRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueRetryDeadLetterRequest(route=_route, message_id=_message_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueRetryDeadLetterReply:
+    """Requeue one dead letter.
+    Rules: Q-186.
+    """
+
+
+def write_queue_retry_dead_letter_reply(w: Writer, v: QueueRetryDeadLetterReply) -> None:
+    w.u8(0)
+
+
+def read_queue_retry_dead_letter_reply(r: Reader) -> QueueRetryDeadLetterReply:
+    r.constant(r.u8(), 0)
+    return QueueRetryDeadLetterReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueDropDeadLetterRequest:
+    """Remove one dead letter.
+    Rules: Q-186.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the dead letter."""
+
+
+def write_queue_drop_dead_letter_request(w: Writer, v: QueueDropDeadLetterRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_drop_dead_letter_request(r: Reader) -> QueueDropDeadLetterRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueDropDeadLetterRequest(route=_route, message_id=_message_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueDropDeadLetterReply:
+    """Remove one dead letter.
+    Rules: Q-186.
+    """
+
+
+def write_queue_drop_dead_letter_reply(w: Writer, v: QueueDropDeadLetterReply) -> None:
+    w.u8(0)
+
+
+def read_queue_drop_dead_letter_reply(r: Reader) -> QueueDropDeadLetterReply:
+    r.constant(r.u8(), 0)
+    return QueueDropDeadLetterReply()
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -4610,7 +4829,7 @@ QUEUE_CONFIGURE: Final[Operation[QueueConfigureRequest, QueueConfigureReply]] = 
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_CONTROL | (0 if request.group_rate is None else Capability.JOB_STEERING) | (0 if request.group_rate_period is None else Capability.JOB_STEERING) | (0 if request.hold_on_dead is None else Capability.JOB_STEERING) | (0 if request.endings is None else Capability.JOB_STEERING),
+    needs=lambda request: Capability.JOB_CONTROL | (0 if request.group_rate is None else Capability.JOB_STEERING) | (0 if request.group_rate_period is None else Capability.JOB_STEERING) | (0 if request.hold_on_dead is None else Capability.JOB_STEERING) | (0 if request.endings is None else Capability.JOB_STEERING) | (0 if request.group_burst is None else Capability.JOB_STATES) | (0 if request.group_max_waiting is None else Capability.JOB_STATES),
     request=Codec(write=write_queue_configure_request, read=read_queue_configure_request),
     reply=Codec(write=write_queue_configure_reply, read=read_queue_configure_reply),
 )
@@ -4664,7 +4883,7 @@ QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(
 )
 """Read the record of a job.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
-Rules: Q-70.
+Rules: Q-70, Q-185.
 """
 
 QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
@@ -4986,6 +5205,40 @@ QUEUE_SIGNAL: Final[Operation[QueueSignalRequest, QueueSignalReply]] = Operation
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.backend_error.
 Rules: Q-161.
+"""
+
+QUEUE_RETRY_DEAD_LETTER: Final[Operation[QueueRetryDeadLetterRequest, QueueRetryDeadLetterReply]] = Operation(
+    name="queue.retry_dead",
+    domain="queue",
+    type=262,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_STATES,
+    request=Codec(write=write_queue_retry_dead_letter_request, read=read_queue_retry_dead_letter_request),
+    reply=Codec(write=write_queue_retry_dead_letter_reply, read=read_queue_retry_dead_letter_reply),
+)
+"""Requeue one dead letter.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+Rules: Q-186.
+"""
+
+QUEUE_DROP_DEAD_LETTER: Final[Operation[QueueDropDeadLetterRequest, QueueDropDeadLetterReply]] = Operation(
+    name="queue.drop_dead",
+    domain="queue",
+    type=263,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_STATES,
+    request=Codec(write=write_queue_drop_dead_letter_request, read=read_queue_drop_dead_letter_request),
+    reply=Codec(write=write_queue_drop_dead_letter_reply, read=read_queue_drop_dead_letter_reply),
+)
+"""Remove one dead letter.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.message_not_dead, queue.backend_error.
+Rules: Q-186.
 """
 
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")

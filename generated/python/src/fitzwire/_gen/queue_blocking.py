@@ -278,7 +278,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.key_limits(route=route))
 
-    def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None) -> None:
+    def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
         the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
@@ -318,8 +318,14 @@ class BlockingQueueMethods(Domain):
         endings: The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter,
         or empty for none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The
         default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
+        group_burst: The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no
+        period has more deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_states.
+        group_max_waiting: The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected,
+        unless it sends the children of a job. The default is unset. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_states.
         """
-        return self._connection.run(lambda _client: _client.queue.configure(route=route, paused=paused, concurrency=concurrency, rate=rate, rate_period=rate_period, burst=burst, group_concurrency=group_concurrency, max_attempts=max_attempts, first_backoff=first_backoff, longest_backoff=longest_backoff, keep_finished=keep_finished, keep_dead=keep_dead, group_rate=group_rate, group_rate_period=group_rate_period, hold_on_dead=hold_on_dead, endings=endings))
+        return self._connection.run(lambda _client: _client.queue.configure(route=route, paused=paused, concurrency=concurrency, rate=rate, rate_period=rate_period, burst=burst, group_concurrency=group_concurrency, max_attempts=max_attempts, first_backoff=first_backoff, longest_backoff=longest_backoff, keep_finished=keep_finished, keep_dead=keep_dead, group_rate=group_rate, group_rate_period=group_rate_period, hold_on_dead=hold_on_dead, endings=endings, group_burst=group_burst, group_max_waiting=group_max_waiting))
 
     def info(self, route: str) -> QueueInfo:
         """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
@@ -343,9 +349,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only, free_slots=free_slots))
 
     def get(self, route: str, message_id: int | str) -> QueueJobRecord:
-        """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
-        queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported
-        if the broker lacks the capability job_control.
+        """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
+        unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         message_id: The ID that sending returned.
@@ -373,9 +379,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait, known_for=known_for))
 
     def get_unique(self, route: str, unique: str) -> QueueJobRecord:
-        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without either,
-        the state is unknown. It needs await access, which write access includes. It fails with conn.unsupported if
-        the broker lacks the capability job_steering.
+        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
+        job has superseded. Without either, the state is unknown. It needs await access, which write access includes.
+        It fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
@@ -545,3 +551,24 @@ class BlockingQueueMethods(Domain):
         bytes (queue_key_bytes_max). The default is empty.
         """
         return self._connection.run(lambda _client: _client.queue.signal(route=route, message_id=message_id, name=name, value=value, key=key))
+
+    def retry_dead(self, route: str, message_id: int | str) -> None:
+        """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
+        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails
+        with conn.unsupported if the broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+        route: The queue.
+        message_id: The ID of the dead letter.
+        """
+        return self._connection.run(lambda _client: _client.queue.retry_dead(route=route, message_id=message_id))
+
+    def drop_dead(self, route: str, message_id: int | str) -> None:
+        """Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+        conn.unsupported if the broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_dead, queue.backend_error.
+        route: The queue.
+        message_id: The ID of the dead letter.
+        """
+        return self._connection.run(lambda _client: _client.queue.drop_dead(route=route, message_id=message_id))

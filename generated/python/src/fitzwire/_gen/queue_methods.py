@@ -37,6 +37,7 @@ from .queue import (
     QUEUE_CANCEL_UNIQUE,
     QUEUE_CONFIGURE,
     QUEUE_DEAD_LETTER,
+    QUEUE_DROP_DEAD_LETTER,
     QUEUE_ENQUEUE,
     QUEUE_ENQUEUE_BATCH,
     QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY,
@@ -51,6 +52,7 @@ from .queue import (
     QUEUE_READ_BODY,
     QUEUE_REMOVE,
     QUEUE_RESCHEDULE,
+    QUEUE_RETRY_DEAD_LETTER,
     QUEUE_RETRY_NOW,
     QUEUE_SET_PRIORITY,
     QUEUE_SET_STEP,
@@ -64,6 +66,7 @@ from .queue import (
     QueueCancelUniqueRequest as WireQueueCancelUniqueRequest,
     QueueConfigureRequest as WireQueueConfigureRequest,
     QueueDeadLetterRequest as WireQueueDeadLetterRequest,
+    QueueDropDeadLetterRequest as WireQueueDropDeadLetterRequest,
     QueueDuplicate as WireQueueDuplicate,
     QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
     QueueEnqueueBatchRequest as WireQueueEnqueueBatchRequest,
@@ -77,6 +80,7 @@ from .queue import (
     QueueInfoReply as WireQueueInfoReply,
     QueueInfoRequest as WireQueueInfoRequest,
     QueueJobRecord as WireQueueJobRecord,
+    QueueJobWait as WireQueueJobWait,
     QueueKeyLimitsReply as WireQueueKeyLimitsReply,
     QueueKeyLimitsRequest as WireQueueKeyLimitsRequest,
     QueueMessageInfo as WireQueueMessageInfo,
@@ -89,6 +93,7 @@ from .queue import (
     QueueReadBodyRequest as WireQueueReadBodyRequest,
     QueueRemoveRequest as WireQueueRemoveRequest,
     QueueRescheduleRequest as WireQueueRescheduleRequest,
+    QueueRetryDeadLetterRequest as WireQueueRetryDeadLetterRequest,
     QueueRetryNowRequest as WireQueueRetryNowRequest,
     QueueSetPriorityRequest as WireQueueSetPriorityRequest,
     QueueSetStepReply as WireQueueSetStepReply,
@@ -418,6 +423,10 @@ class QueueMessageInfo:
     """Its priority, unless that is 0. The default is unset. Setting it fails with conn.unsupported if the broker lacks
     the capability job_steering.
     """
+    superseded: bool = False
+    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    fails with conn.unsupported if the broker lacks the capability job_states.
+    """
 
 
 def decode_queue_message_info(r: WireQueueMessageInfo) -> QueueMessageInfo:
@@ -435,6 +444,7 @@ def decode_queue_message_info(r: WireQueueMessageInfo) -> QueueMessageInfo:
         group="" if r.group is None else r.group,
         unique="" if r.unique is None else r.unique,
         priority=r.priority,
+        superseded=False if r.superseded is None else r.superseded,
     )
 
 
@@ -667,6 +677,14 @@ class QueueInfo:
     """How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset."""
     room_cause: str | None
     """The limit for which they have waited longest. The broker may leave it unset."""
+    group_burst: int | None
+    """The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no period has more
+    deliveries than group_rate. The broker may leave it unset.
+    """
+    group_max_waiting: int | None
+    """The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected, unless it sends the
+    children of a job. The broker may leave it unset.
+    """
 
 
 def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
@@ -703,6 +721,8 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         suspended=r.suspended,
         waiting_for_room=r.waiting_for_room,
         room_cause=r.room_cause,
+        group_burst=r.group_burst,
+        group_max_waiting=r.group_max_waiting,
     )
 
 
@@ -720,6 +740,34 @@ dead: It is a dead letter.
 completed: A consumer has completed it.
 cancelled: It was cancelled, replaced or purged.
 """
+
+
+@_dataclass(frozen=True, slots=True)
+class QueueJobWait:
+    """One cause for which a job waits."""
+
+    cause: str
+    """One of delay, backoff, room, step, dead_letter, group, unique_key, group_paused, group_rate, failover, paused,
+    concurrency, rate, no_worker, stranded and backlog. A later release may add causes. The limit is 32 bytes
+    (queue_wait_cause_bytes_max).
+    """
+    held_by: int | None = None
+    """The ID of the job that it waits for, if there is one. The default is unset."""
+    not_before: Instant | None = None
+    """When this cause ends, if that is known. The job may then wait for another. It is truncated to milliseconds. The
+    default is unset.
+    """
+
+
+def decode_queue_job_wait(r: WireQueueJobWait) -> QueueJobWait:
+    return QueueJobWait(
+        cause=r.cause,
+        held_by=r.held_by,
+        not_before=None if r.not_before is None else _decode_instant(r.not_before),
+    )
+
+
+_queue_job_wait_decode = decode_queue_job_wait
 
 
 @_dataclass(frozen=True, slots=True)
@@ -775,6 +823,15 @@ class QueueJobRecord:
     (queue_step_name_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
     capability flows.
     """
+    waits: Sequence[QueueJobWait] = ()
+    """Every cause for which it waits. A job that has been ready for less than a second may have none. It holds at most
+    32 items (queue_wait_causes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    lacks the capability job_states.
+    """
+    superseded: bool = False
+    """Whether it is a dead letter, and a newer job with its unique key has completed. The default is false. Setting it
+    fails with conn.unsupported if the broker lacks the capability job_states.
+    """
 
 
 def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
@@ -797,6 +854,8 @@ def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
         parent=None if r.parent is None else _queue_parent_decode(r.parent),
         depth=r.depth,
         awaited_step="" if r.awaited_step is None else r.awaited_step,
+        waits=() if r.waits is None else tuple(_queue_job_wait_decode(_one) for _one in r.waits),
+        superseded=False if r.superseded is None else r.superseded,
     )
 
 
@@ -1385,7 +1444,7 @@ class QueueMethods:
             )
         return _queue_key_limits_decode(await self._engine.ask(QUEUE_KEY_LIMITS, _request))
 
-    async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None) -> None:
+    async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
         the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
@@ -1425,6 +1484,12 @@ class QueueMethods:
         endings: The stream that gets a record for each job that is completed, is cancelled or becomes a dead letter,
         or empty for none. It needs write access to that stream. The limit is 4096 bytes (route_bytes_max). The
         default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_steering.
+        group_burst: The most deliveries of each group at once after an idle time, on top of group_rate. With 0, no
+        period has more deliveries than group_rate. The maximum is 1000000 (queue_rate_max). The default is unset.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_states.
+        group_max_waiting: The most jobs of one group that wait, or 0 for no limit. A send beyond it is rejected,
+        unless it sends the children of a job. The default is unset. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_states.
         """
         with _naming(QUEUE_CONFIGURE, route):
             _request = WireQueueConfigureRequest(
@@ -1444,6 +1509,8 @@ class QueueMethods:
                 group_rate_period=None if group_rate_period is None else _encode_duration("group_rate_period", group_rate_period, 1),
                 hold_on_dead=hold_on_dead,
                 endings=endings,
+                group_burst=group_burst,
+                group_max_waiting=group_max_waiting,
             )
         await self._engine.ask(QUEUE_CONFIGURE, _request)
 
@@ -1480,9 +1547,9 @@ class QueueMethods:
         return _reply.count
 
     async def get(self, route: str, message_id: int | str) -> QueueJobRecord:
-        """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
-        queue has keep_finished. It needs await access, which write access includes. It fails with conn.unsupported
-        if the broker lacks the capability job_control.
+        """Returns the state, progress and result of a job, and why it waits. A completed or cancelled job is unknown
+        unless it or its queue has keep_finished. It needs await access, which write access includes. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         message_id: The ID that sending returned.
@@ -1524,9 +1591,9 @@ class QueueMethods:
         return _queue_job_record_decode(_reply.record)
 
     async def get_unique(self, route: str, unique: str) -> QueueJobRecord:
-        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it. Without either,
-        the state is unknown. It needs await access, which write access includes. It fails with conn.unsupported if
-        the broker lacks the capability job_steering.
+        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
+        job has superseded. Without either, the state is unknown. It needs await access, which write access includes.
+        It fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).
@@ -1805,3 +1872,34 @@ class QueueMethods:
                 key=key or None,
             )
         return _queue_signal_receipt_decode(await self._engine.ask(QUEUE_SIGNAL, _request))
+
+    async def retry_dead(self, route: str, message_id: int | str) -> None:
+        """Requeues a dead letter at its place in its group, with all its attempts, and returns once that is durable. If
+        it became a dead letter before a time that a send or a reschedule chose, it waits for that time. It fails
+        with conn.unsupported if the broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_dead, queue.retry_blocked, queue.backend_error.
+        route: The queue.
+        message_id: The ID of the dead letter.
+        """
+        with _naming(QUEUE_RETRY_DEAD_LETTER, route):
+            _request = WireQueueRetryDeadLetterRequest(
+                route=route,
+                message_id=_encode_id("message_id", message_id),
+            )
+        await self._engine.ask(QUEUE_RETRY_DEAD_LETTER, _request)
+
+    async def drop_dead(self, route: str, message_id: int | str) -> None:
+        """Removes a dead letter, and returns once that is durable. A group that it holds continues. It fails with
+        conn.unsupported if the broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        queue.message_not_dead, queue.backend_error.
+        route: The queue.
+        message_id: The ID of the dead letter.
+        """
+        with _naming(QUEUE_DROP_DEAD_LETTER, route):
+            _request = WireQueueDropDeadLetterRequest(
+                route=route,
+                message_id=_encode_id("message_id", message_id),
+            )
+        await self._engine.ask(QUEUE_DROP_DEAD_LETTER, _request)

@@ -85,6 +85,8 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     249: "control",
     260: "request",
     261: "request",
+    262: "request",
+    263: "request",
     300: "request",
     301: "request",
     302: "push",

@@ -104,6 +104,10 @@ class Capability(IntFlag):
     """Stored failures of steps, repeated signals, a wait for one of several steps, and a wait that resets a job's
     attempts or is ended early.
     """
+    JOB_STATES = 0x20000000000
+    """Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
+    waiting jobs.
+    """
 
 
 CODED_STATUS: Final = 1

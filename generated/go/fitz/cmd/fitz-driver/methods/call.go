@@ -317,6 +317,12 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["endings"]; ok {
 			o.Endings = pointer(parseAs[string](p, x))
 		}
+		if x, ok := v["group_burst"]; ok {
+			o.GroupBurst = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["group_max_waiting"]; ok {
+			o.GroupMaxWaiting = pointer(scan[uint32](p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -547,6 +553,22 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Queue().Signal(ctx, argRoute, argMessageID, argName, argValue, o)
 		return _showQueueSignalReceipt(r), err
+	case "queue.retry_dead":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueRetryDeadOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Queue().RetryDead(ctx, argRoute, argMessageID, o)
+	case "queue.drop_dead":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueDropDeadOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Queue().DropDead(ctx, argRoute, argMessageID, o)
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -955,6 +977,7 @@ func _showQueueMessageInfo(r fitz.QueueMessageInfo) any {
 	if r.Priority != nil {
 		out["priority"] = fmt.Sprint((*r.Priority))
 	}
+	out["superseded"] = fmt.Sprint(r.Superseded)
 	return out
 }
 
@@ -1102,6 +1125,28 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	if r.RoomCause != nil {
 		out["room_cause"] = (*r.RoomCause)
 	}
+	out["group_burst"] = nil
+	if r.GroupBurst != nil {
+		out["group_burst"] = fmt.Sprint((*r.GroupBurst))
+	}
+	out["group_max_waiting"] = nil
+	if r.GroupMaxWaiting != nil {
+		out["group_max_waiting"] = fmt.Sprint((*r.GroupMaxWaiting))
+	}
+	return out
+}
+
+func _showQueueJobWait(r fitz.QueueJobWait) any {
+	out := map[string]any{}
+	out["cause"] = r.Cause
+	out["held_by"] = nil
+	if r.HeldBy != nil {
+		out["held_by"] = fmt.Sprint((*r.HeldBy))
+	}
+	out["not_before"] = nil
+	if !r.NotBefore.IsZero() {
+		out["not_before"] = fmt.Sprint(r.NotBefore.UnixMilli())
+	}
 	return out
 }
 
@@ -1143,6 +1188,8 @@ func _showQueueJobRecord(r fitz.QueueJobRecord) any {
 		out["depth"] = fmt.Sprint((*r.Depth))
 	}
 	out["awaited_step"] = r.AwaitedStep
+	out["waits"] = convert(r.Waits, func(one fitz.QueueJobWait) any { return _showQueueJobWait(one) })
+	out["superseded"] = fmt.Sprint(r.Superseded)
 	return out
 }
 

@@ -1,0 +1,59 @@
+package rows
+
+import (
+	"unique"
+
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// This file has the fields that the spec declares for a job's row: every option from format 14 on, and the broker's
+// marks. They are interned, so a job without them pays one word, and Extras can be compared with ==.
+
+type storedFields struct {
+	handle unique.Handle[wire.QueueStoredJob]
+}
+
+// HasStored reports whether any of the fields is set.
+func (x *Extras) HasStored() bool { return x.stored != storedFields{} }
+
+// Stored returns the fields.
+func (x *Extras) Stored() (s wire.QueueStoredJob) {
+	if x.HasStored() {
+		s = x.stored.handle.Value()
+	}
+	return s
+}
+
+// SetStored sets the fields. The presence of a mark follows from its value.
+func (x *Extras) SetStored(s wire.QueueStoredJob) {
+	s.HasPlaceAt, s.HasPlaceID, s.HasFromSchedule = s.PlaceID != 0, s.PlaceID != 0, s.FromSchedule != 0
+	s.HasReplaced, s.HasChosenTime = s.Replaced, s.ChosenTime
+	s.HasSuperseded, s.HasCompletedGroup, s.HasSupersedesOlder = s.Superseded, s.CompletedGroup != "", s.SupersedesOlder
+	x.stored = storedFields{}
+	if s != (wire.QueueStoredJob{}) {
+		x.stored.handle = unique.Make(s)
+	}
+}
+
+// Marked returns the details with changed fields.
+func (d *Details) Marked(change func(*wire.QueueStoredJob)) *Details {
+	next, x := *d, *d.Extras()
+	s := x.Stored()
+	change(&s)
+	x.SetStored(s)
+	next.SetExtras(x)
+	return Share(next)
+}
+
+// Placed reports whether the job has taken the place of a failed one in its group.
+func (d *Details) Placed() bool {
+	x := d.Extras()
+	return x.HasStored() && x.Stored().PlaceID != 0
+}
+
+// ChosenTime reports whether the job waits, or waited at its death, for a time that a send or a reschedule has chosen.
+// It is false for a living job that has not been due, whose time is always chosen.
+func (d *Details) ChosenTime() bool {
+	x := d.Extras()
+	return x.HasStored() && x.Stored().ChosenTime
+}
