@@ -538,6 +538,23 @@ paths:
         example: {groups: [{group: customer-7, paused: true, paused_until: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_largest_groups:
+    path: /v1/queues/groups/largest
+    handler: queue
+    audit: read
+    guarded: true
+    doc: "The groups of a queue that have the most waiting jobs."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: limit, type: u32, example: "10", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: largest_groups
+        doc: "The groups that have a waiting job, the largest first."
+        example: {groups: [{group: customer-7, waiting: 1200}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_search:
     path: /v1/queues/dead/search
     handler: queue
@@ -1224,6 +1241,16 @@ types:
       - {name: paused, type: bool, doc: "Whether it is paused."}
       - {name: paused_until, type: string, optional: true, doc: "When its pause ends, RFC 3339. Absent if it lasts until the group is resumed."}
       - {name: dead_letter, type: string, optional: true, doc: "The ID of the dead letter that holds it, in decimal digits."}
+  largest_groups:
+    doc: A listing.
+    fields:
+      - {name: groups, type: list<large_group>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+  large_group:
+    doc: A group that has a waiting job.
+    fields:
+      - {name: group, type: string, doc: "Its name."}
+      - {name: waiting, type: u64, doc: "Its jobs that are neither running nor dead, which count for group_max_waiting."}
   dead_search:
     doc: One page of a search.
     fields:

@@ -547,7 +547,7 @@ clauses:
   Q-120: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsNeedAValidStreamAndFormat12}, {test: broker/queue TestPendingEndingsKeepTheirStream}]}
   Q-121: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEveryEndOfAJobIsInTheStream}, {test: broker/queue TestEndingIsJSONWithAnyResult}]}
   Q-122: {proof: [{scenario: queue/ENDINGS-STREAM}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestEndingsWaitForAnAppendSession}, {test: broker/queue TestPurgeOfManyJobsLeavesNoGap}]}
-  Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}]}
+  Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}, {test: broker/queue TestEndingsWaitForAFullDiskThroughARestart}]}
   Q-124: {proof: [{scenario: queue/ENDINGS-LOOP}, {test: broker/queue TestEndingsGiveCallbacksButNoLoop}]}
   # queue-management.md
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
@@ -584,6 +584,9 @@ clauses:
   Q-108: {proof: [{scenario: queue/STEER-WORKER-PAUSE}, {test: broker/queue TestHandlerPausesItsGroupAndShortensNoPause}, {test: broker/queue TestHandlersLeaveRoomForAnOperatorsPause}]}
   Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestUnstartedReleaseReturnsItsTokenOnce}, {test: broker/queue/internal/throttle TestNoPeriodExceedsARateWithoutABurst}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}, {scenario: queue/CONTROL-RATE}, {scenario: queue/CONTROL-SDK-UNSTARTED}]}
   Q-106: {proof: [{scenario: queue/STEER-GROUP-RATE}, {test: broker/queue TestSteeringModel}, {test: broker/queue TestDailyRateIsNeitherExceededNorWastedByANewLifetime}, {test: broker/queue TestFullTableOfRatesRejectsOnlyNewGroups}]}
+  Q-187: {proof: [{test: broker/queue TestSteeringModel}]}
+  Q-188: {proof: [{test: broker/queue TestSteeringModel}]}
+  Q-189: {proof: [{test: broker/queue TestSteeringModel}]}
   Q-105: {proof: [{scenario: queue/STEER-HOLD}, {test: broker/queue TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped}]}
   # queue-sdks.md
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}

@@ -147,6 +147,11 @@ func (f queueFunctions) QueueStoppedGroups(
 	return err
 }
 
+// QueueLargestGroups fails, because the deprecated options have no function for it.
+func (queueFunctions) QueueLargestGroups(context.Context, *admindispatch.QueueLargestGroups, func(adminapi.LargeGroup) bool) error {
+	return errors.New("the largest groups need Options.Queue")
+}
+
 func (f queueFunctions) QueueJob(_ context.Context, p *admindispatch.QueueJob) (adminapi.QueueJob, error) {
 	lookUp := f.Jobs.Job
 	if p.Recent {

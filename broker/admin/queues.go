@@ -26,6 +26,7 @@ func (o Options) queuePages() map[string]http.Handler {
 		settings.AdminPathQueueFinished:      paged("jobs", lists(h.QueueFinished), func(x adminapi.QueueJob) string { return x.ID }),
 		settings.AdminPathQueueGroups:        paged("groups", lists(h.QueueGroups), nil),
 		settings.AdminPathQueueStoppedGroups: paged("groups", lists(h.QueueStoppedGroups), nil),
+		settings.AdminPathQueueLargestGroups: paged("groups", lists(h.QueueLargestGroups), nil),
 
 		settings.AdminPathQueueDemand: reads(h.QueueDemand),
 		settings.AdminPathQueueJob:    reads(h.QueueJob),

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"cmp"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -20,6 +22,15 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, _ wire.Qu
 // StoppedGroups replies with the groups whose jobs a dead letter holds, and then with the paused ones.
 func (d *Domain) StoppedGroups(s peer.Session, call peer.Call, r pattern.Route, _ wire.QueueStoppedGroupsRequestView) {
 	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.StoppedGroups(f.Jobs.Queue(path)) })
+}
+
+// defaultLargestGroups is the default of the request's limit.
+const defaultLargestGroups = 10
+
+// LargestGroups replies with the groups that have the most waiting jobs.
+func (d *Domain) LargestGroups(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueLargestGroupsRequestView) {
+	limit := int(cmp.Or(req.Limit, defaultLargestGroups))
+	d.describe(s, call, r, func(f *family, path string) domain.Message { return view.LargestGroups(f.Jobs.Queue(path), limit) })
 }
 
 // describe sends a reply about a queue after the changes in flight are durable, so that it shows none that a crash

@@ -1286,6 +1286,12 @@ layouts["queue.stopped_group"] = {
   {name = "dead_letter", kind = "number", size = 8, presence = "flag",
     doc = "The ID of the dead letter that holds it, if one does."},
 }
+layouts["queue.large_group"] = {
+  {name = "group", kind = "string",
+    doc = "Its name."},
+  {name = "waiting", kind = "number", size = 8,
+    doc = "Its jobs that are neither running nor dead, which count for group_max_waiting."},
+}
 layouts["queue.step"] = {
   {name = "name", kind = "string",
     doc = "Its name."},
@@ -2103,6 +2109,18 @@ layouts["queue.drop_dead_letter.request"] = {
     doc = "The ID of the dead letter."},
 }
 layouts["queue.drop_dead_letter.reply"] = {
+}
+layouts["queue.largest_groups.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "limit", kind = "number", size = 4, presence = "flag",
+    doc = "The most groups to return. Fewer are returned if they do not fit one reply."},
+}
+layouts["queue.largest_groups.reply"] = {
+  {name = "groups", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.large_group"},
+    doc = "The groups."},
+  {name = "truncated", kind = "bool",
+    doc = "Whether more groups have a waiting job."},
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -3374,6 +3392,8 @@ messages.to_broker[262] = {name = "queue.retry_dead_letter", form = "request", l
 messages.to_client[262] = {name = "queue.retry_dead_letter", form = "reply", status = true, layouts = {"queue.retry_dead_letter.reply"}}
 messages.to_broker[263] = {name = "queue.drop_dead_letter", form = "request", layouts = {"queue.drop_dead_letter.request"}}
 messages.to_client[263] = {name = "queue.drop_dead_letter", form = "reply", status = true, layouts = {"queue.drop_dead_letter.reply"}}
+messages.to_broker[264] = {name = "queue.largest_groups", form = "request", layouts = {"queue.largest_groups.request"}}
+messages.to_client[264] = {name = "queue.largest_groups", form = "reply", status = true, layouts = {"queue.largest_groups.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

@@ -1552,7 +1552,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xec3291697f94b9c3n;
+var specFingerprint = 0x6c74cf761021ffe2n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1986,6 +1986,7 @@ classify("request", [
   261,
   262,
   263,
+  264,
   300,
   301,
   400,

@@ -451,6 +451,22 @@ type StoppedGroup struct {
 	DeadLetter string `json:"dead_letter,omitempty"`
 }
 
+// LargestGroups is an object: a listing.
+type LargestGroups struct {
+	// The items.
+	Groups []LargeGroup `json:"groups"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+}
+
+// LargeGroup is an object: a group that has a waiting job.
+type LargeGroup struct {
+	// Its name.
+	Group string `json:"group"`
+	// Its jobs that are neither running nor dead, which count for group_max_waiting.
+	Waiting uint64 `json:"waiting"`
+}
+
 // DeadSearch is an object: one page of a search.
 type DeadSearch struct {
 	// The matches, each with the first 200 bytes of its body.

@@ -403,6 +403,24 @@ func (p *QueueStoppedGroups) Parse(q Query) {
 	}
 }
 
+// QueueLargestGroups are the parameters of /v1/queues/groups/largest.
+type QueueLargestGroups struct {
+	Family   uint32
+	Route    pattern.Route
+	Limit    uint32
+	HasLimit bool
+}
+
+// Parse reads them from a request.
+func (p *QueueLargestGroups) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	if q.Has("limit") {
+		p.Limit = uint32(q.Number("limit", 1, 1<<32-1))
+		p.HasLimit = true
+	}
+}
+
 // DeadSearch are the parameters of /v1/queues/dead/search.
 type DeadSearch struct {
 	Family   uint32
@@ -563,6 +581,8 @@ type QueueHandler interface {
 	QueueSignal(ctx context.Context, p *QueueSignal) (adminapi.Changed, error)
 	// QueueStoppedGroups serves /v1/queues/groups/stopped.
 	QueueStoppedGroups(ctx context.Context, p *QueueStoppedGroups, yield func(item adminapi.StoppedGroup) bool) error
+	// QueueLargestGroups serves /v1/queues/groups/largest.
+	QueueLargestGroups(ctx context.Context, p *QueueLargestGroups, yield func(item adminapi.LargeGroup) bool) error
 	// DeadSearch serves /v1/queues/dead/search.
 	DeadSearch(ctx context.Context, p *DeadSearch) (adminapi.DeadSearch, error)
 	// Queues serves /v1/queues.

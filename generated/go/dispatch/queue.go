@@ -95,6 +95,8 @@ type QueueHandler interface {
 	RetryDeadLetter(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRetryDeadLetterRequestView)
 	// DropDeadLetter: remove one dead letter.
 	DropDeadLetter(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueDropDeadLetterRequestView)
+	// LargestGroups: list the groups that have the most waiting jobs.
+	LargestGroups(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueLargestGroupsRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -1260,5 +1262,32 @@ func (t *Table) queueDropDeadLetter(s peer.Session, call peer.Call, value []byte
 		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
 	}
 	t.Queue.DropDeadLetter(s, call, target, req)
+	return Done
+}
+
+// queueLargestGroups serves message 264.
+func (t *Table) queueLargestGroups(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueLargestGroupsRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessRead, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.LargestGroups(s, call, target, req)
 	return Done
 }

@@ -864,6 +864,18 @@ var All = []httpshape.Endpoint{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 	}},
+	{Name: "queue.largest_groups", Type: 264, ReadOnly: true, Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "limit", Kind: "integer", Path: "Limit?", Min: 1, Max: 1024, Limit: "queue_batch_max"},
+	}, Reply: []httpshape.Member{
+		{Name: "groups", Kind: "array", Path: "Groups", Required: true, Members: []httpshape.Member{
+			{Kind: "object", Members: []httpshape.Member{
+				{Name: "group", Kind: "string", Path: "Group", Required: true},
+				{Name: "waiting", Kind: "long", Path: "Waiting", Required: true},
+			}},
+		}},
+		{Name: "truncated", Kind: "bool", Path: "Truncated", Required: true},
+	}},
 	{Name: "stream.append", Type: 610, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},
 		{Name: "records", Kind: "array", Path: "Records", Required: true, Max: 1024, Limit: "stream_append_records_max", Members: []httpshape.Member{

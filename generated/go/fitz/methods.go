@@ -1006,6 +1006,34 @@ func _decodeQueueSignalReceipt(r wire.QueueSignalReply) (v QueueSignalReceipt) {
 	return v
 }
 
+// QueueLargeGroup is a group that has a waiting job.
+type QueueLargeGroup struct {
+	// Its name. The limit is 4096 bytes (queue_group_bytes_max).
+	Group string
+	// Its jobs that are neither running nor dead, which count for group_max_waiting.
+	Waiting uint64
+}
+
+func _decodeQueueLargeGroup(r wire.QueueLargeGroup) (v QueueLargeGroup) {
+	v.Group = r.Group
+	v.Waiting = r.Waiting
+	return v
+}
+
+// QueueLargestGroups is the result of queue.largest_groups.
+type QueueLargestGroups struct {
+	// The groups.
+	Groups []QueueLargeGroup
+	// Whether more groups have a waiting job.
+	Truncated bool
+}
+
+func _decodeQueueLargestGroups(r wire.QueueLargestGroupsReply) (v QueueLargestGroups) {
+	v.Groups = sdk.Convert(r.Groups, func(one wire.QueueLargeGroup) QueueLargeGroup { return _decodeQueueLargeGroup(one) })
+	v.Truncated = r.Truncated
+	return v
+}
+
 // StreamLocation is the result of stream.locate.
 type StreamLocation struct {
 	// Where to start reading.
@@ -2678,6 +2706,34 @@ func (c *QueueClient) DropDead(ctx context.Context, route string, messageID uint
 	request.Route = route
 	request.MessageID = messageID
 	return c.ask(ctx, &e, &request, &wire.QueueDropDeadLetterReply{})
+}
+
+// QueueLargestGroupsOptions are the options of LargestGroups. Nil and the zero value mean the defaults.
+type QueueLargestGroupsOptions struct {
+	// The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+	// (queue_batch_max). The default is 10, and zero selects it.
+	Limit uint32
+}
+
+// LargestGroups returns the groups that have the most waiting jobs, the largest first. It fails with
+// conn.unsupported if the broker lacks the capability job_states.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+//
+// route: The queue.
+func (c *QueueClient) LargestGroups(ctx context.Context, route string, o *QueueLargestGroupsOptions) (v QueueLargestGroups, err error) {
+	o = cmp.Or(o, &QueueLargestGroupsOptions{})
+	e := encoder{op: &sdk.QueueLargestGroupsOperation, route: route}
+	var request wire.QueueLargestGroupsRequest
+	request.Route = route
+	if o.Limit != 0 {
+		request.Limit, request.HasLimit = o.Limit, true
+	}
+	var r wire.QueueLargestGroupsReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeQueueLargestGroups(r), nil
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.

@@ -362,6 +362,12 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.QueueDropDeadLetterRequest{},
 		},
 		{
+			Operation: &QueueLargestGroupsOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.",
+			Reply:     new(wire.QueueLargestGroupsReply),
+			Request:   &wire.QueueLargestGroupsRequest{},
+		},
+		{
 			Operation: &StreamBeginOperation,
 			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt.",
 			Reply:     new(wire.StreamBeginReply),

@@ -936,6 +936,26 @@ func QueueDropDeadLetter(ctx context.Context, c Caller, request *wire.QueueDropD
 	return reply, err
 }
 
+// QueueLargestGroupsOperation is what is known of QueueLargestGroups.
+var QueueLargestGroupsOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.largest_groups",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobStates
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueLargestGroups,
+}
+
+// QueueLargestGroups: list the groups that have the most waiting jobs. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full.
+func QueueLargestGroups(ctx context.Context, c Caller, request *wire.QueueLargestGroupsRequest) (reply wire.QueueLargestGroupsReply, err error) {
+	err = c.Exchange(ctx, &QueueLargestGroupsOperation, request.Route, request, &reply)
+	return reply, err
+}
+
 // QueueFeed makes and ends the registrations of the domain.
 var QueueFeed = Feed{
 	Begin: func(selector string) Message {

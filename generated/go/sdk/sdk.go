@@ -357,6 +357,7 @@ const (
 	OpQueueSignal          = "queue.signal"           // Give a value to a job's next wait with a name.
 	OpQueueRetryDead       = "queue.retry_dead"       // Requeue one dead letter.
 	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
+	OpQueueLargestGroups   = "queue.largest_groups"   // List the groups that have the most waiting jobs.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.

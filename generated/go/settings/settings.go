@@ -64,6 +64,7 @@ const (
 	AdminPathQueueFlowRetry      = "/v1/queues/flow/retry"     // retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0
 	AdminPathQueueSignal         = "/v1/queues/signal"         // gives a step of a job its value, and wakes the job if it waits for that step
 	AdminPathQueueStoppedGroups  = "/v1/queues/groups/stopped" // the groups of a queue that are paused or held by a dead letter
+	AdminPathQueueLargestGroups  = "/v1/queues/groups/largest" // the groups of a queue that have the most waiting jobs
 	AdminPathDeadSearch          = "/v1/queues/dead/search"    // examines one page of a queue's dead letters, and returns those that match. One listing runs at a time; others wait for it
 	AdminPathStreamRecords       = "/v1/streams/records"       // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"                // one consistent copy of all durable data, for fitzd restore
@@ -154,6 +155,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/flow/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
 	"/v1/queues/groups/stopped": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
+	"/v1/queues/groups/largest": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/dead/search":    {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "text", "after", "limit"}},
 	"/v1/streams/records":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":                {Guarded: true, Role: AdminRoleAdmin, Audit: "read"},

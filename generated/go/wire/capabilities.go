@@ -334,6 +334,7 @@ var Permissions = []Permission{
 	{TypeQueueSignal, "queue.signal", "queue", AccessConsume, false},
 	{TypeQueueRetryDeadLetter, "queue.retry_dead", "queue", AccessWrite, false},
 	{TypeQueueDropDeadLetter, "queue.drop_dead", "queue", AccessWrite, false},
+	{TypeQueueLargestGroups, "queue.largest_groups", "queue", AccessRead, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},
@@ -521,6 +522,8 @@ var Actions = []Action{
 		{"queue", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeQueueDropDeadLetter, []string{"queue.drop_dead"}, []Need{
 		{"queue", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueLargestGroups, []string{"queue.largest_groups"}, []Need{
+		{"queue", AccessRead, "the route", false, false, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},

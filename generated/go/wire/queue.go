@@ -2171,6 +2171,70 @@ func (v *QueueStoppedGroupView) read(r *codec.Reader) {
 	}
 }
 
+// QueueLargeGroup is a part of other values. A group that has a waiting job.
+type QueueLargeGroup struct {
+	// Its name; at most queue_group_bytes_max bytes.
+	Group string
+	// Its jobs that are neither running nor dead, which count for group_max_waiting.
+	Waiting uint64
+}
+
+// Sizes of a QueueLargeGroup on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueLargeGroupMinSize = 12
+	QueueLargeGroupMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueLargeGroup) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueLargeGroup)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueLargeGroup) DecodeValue(value []byte) error {
+	var v QueueLargeGroupView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueLargeGroup) write(w *codec.Writer) {
+	w.String(&fieldQueueLargeGroup_Group, m.Group, bounds.QueueGroupBytesMax)
+	w.U64(m.Waiting)
+}
+
+// QueueLargeGroupView is a QueueLargeGroup whose text, bytes and lists alias the value that it was read from.
+type QueueLargeGroupView struct {
+	Group   []byte
+	Waiting uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueLargeGroupView) DecodeValue(value []byte) error {
+	*v = QueueLargeGroupView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueLargeGroup)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueLargeGroupView) Owned() QueueLargeGroup {
+	return QueueLargeGroup{
+		Group:   string(v.Group),
+		Waiting: v.Waiting,
+	}
+}
+
+func (v *QueueLargeGroupView) read(r *codec.Reader) {
+	v.Group = r.String(&fieldQueueLargeGroup_Group, bounds.QueueGroupBytesMax)
+	v.Waiting = r.U64(&fieldQueueLargeGroup_Waiting)
+}
+
 // QueueStep is a part of other values. A step of a job as it was at one moment.
 type QueueStep struct {
 	// Its name; at most queue_step_name_bytes_max bytes.
@@ -11105,6 +11169,154 @@ func (*QueueDropDeadLetterReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueDropDeadLetterReply, uint64(r.U8(&statusQueueDropDeadLetterReply)), statusSuccess)
 }
 
+// QueueLargestGroupsRequest asks for queue.largest_groups (message 264). List the groups that have the most waiting
+// jobs.
+//
+// Rules: Q-189.
+type QueueLargestGroupsRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The most groups to return. Fewer are returned if they do not fit one reply; 1 to queue_batch_max, on the wire only
+	// with HasLimit.
+	Limit    uint32
+	HasLimit bool
+}
+
+// Sizes of a QueueLargestGroupsRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueLargestGroupsRequestMinSize = 5
+	QueueLargestGroupsRequestMaxSize = 4105
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueLargestGroupsRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueLargestGroupsRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueLargestGroupsRequest) DecodeValue(value []byte) error {
+	var v QueueLargestGroupsRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueLargestGroupsRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueLargestGroupsRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bool(m.HasLimit)
+	if m.HasLimit {
+		w.U32(m.Limit)
+		w.Range(&fieldQueueLargestGroupsRequest_Limit, uint64(m.Limit), 1, bounds.QueueBatchMax)
+	}
+}
+
+// QueueLargestGroupsRequestView is a QueueLargestGroupsRequest whose text, bytes and lists alias the value that it was
+// read from.
+type QueueLargestGroupsRequestView struct {
+	Route    []byte
+	Limit    uint32
+	HasLimit bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueLargestGroupsRequestView) DecodeValue(value []byte) error {
+	*v = QueueLargestGroupsRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueLargestGroupsRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueLargestGroupsRequestView) Owned() QueueLargestGroupsRequest {
+	return QueueLargestGroupsRequest{
+		Route:    string(v.Route),
+		Limit:    v.Limit,
+		HasLimit: v.HasLimit,
+	}
+}
+
+func (v *QueueLargestGroupsRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueLargestGroupsRequest_Route, bounds.RouteBytesMax)
+	if v.HasLimit = r.Bool(&fieldQueueLargestGroupsRequest_Limit); v.HasLimit {
+		v.Limit = r.U32(&fieldQueueLargestGroupsRequest_Limit)
+		r.Range(&fieldQueueLargestGroupsRequest_Limit, uint64(v.Limit), 1, bounds.QueueBatchMax)
+	}
+}
+
+// QueueLargestGroupsReply is the success of queue.largest_groups (message 264).
+//
+// Rules: Q-189.
+type QueueLargestGroupsReply struct {
+	// The groups; at most queue_batch_max items, at most reply_value_max bytes.
+	Groups []QueueLargeGroup
+	// Whether more groups have a waiting job.
+	Truncated bool
+}
+
+// Sizes of a QueueLargestGroupsReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueLargestGroupsReplyMinSize = 6
+	QueueLargestGroupsReplyMaxSize = 65530
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueLargestGroupsReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueLargestGroupsReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueLargestGroupsReply) DecodeValue(value []byte) error {
+	var v QueueLargestGroupsReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueLargestGroupsReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	writeQueueLargeGroupList(w, &fieldQueueLargestGroupsReply_Groups, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Groups)
+	w.Bool(m.Truncated)
+}
+
+// QueueLargestGroupsReplyView is a QueueLargestGroupsReply whose text, bytes and lists alias the value that it was read
+// from.
+type QueueLargestGroupsReplyView struct {
+	Groups    QueueLargeGroupList
+	Truncated bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueLargestGroupsReplyView) DecodeValue(value []byte) error {
+	*v = QueueLargestGroupsReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueLargestGroupsReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueLargestGroupsReplyView) Owned() QueueLargestGroupsReply {
+	return QueueLargestGroupsReply{
+		Groups:    v.Groups.Owned(),
+		Truncated: v.Truncated,
+	}
+}
+
+func (v *QueueLargestGroupsReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueLargestGroupsReply, uint64(r.U8(&statusQueueLargestGroupsReply)), statusSuccess)
+	v.Groups.read(r, &fieldQueueLargestGroupsReply_Groups, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	v.Truncated = r.Bool(&fieldQueueLargestGroupsReply_Truncated)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -12906,6 +13118,63 @@ func (l *QueueStoppedGroupList) read(r *codec.Reader, f *codec.Field, shape code
 }
 
 func writeQueueStoppedGroupList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStoppedGroup) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueLargeGroupList is a list inside a received value. It was checked when it was read.
+type QueueLargeGroupList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueLargeGroupList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueLargeGroupList) All() iter.Seq[QueueLargeGroupView] {
+	return func(yield func(QueueLargeGroupView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueLargeGroupView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueLargeGroupList) Owned() []QueueLargeGroup {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueLargeGroup, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueLargeGroupList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueLargeGroupMinSize, shape)
+	for walk.Next(r) {
+		var item QueueLargeGroupView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueLargeGroupList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueLargeGroup) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -176,6 +176,13 @@ var (
 	fieldQueueStoppedGroup_DeadLetter  = codec.Field{Name: "queue.stopped_group.dead_letter"}
 )
 
+// Fields of QueueLargeGroup as errors name them.
+var (
+	valueQueueLargeGroup         = codec.Field{Name: "queue.large_group"}
+	fieldQueueLargeGroup_Group   = codec.Field{Name: "queue.large_group.group", Bound: "queue_group_bytes_max"}
+	fieldQueueLargeGroup_Waiting = codec.Field{Name: "queue.large_group.waiting"}
+)
+
 // Fields of QueueStep as errors name them.
 var (
 	valueQueueStep              = codec.Field{Name: "queue.step"}
@@ -1159,6 +1166,25 @@ const rulesQueueDropDeadLetterReply = "Q-186"
 var (
 	valueQueueDropDeadLetterReply  = codec.Field{Name: "queue.drop_dead_letter.reply", Clause: rulesQueueDropDeadLetterReply}
 	statusQueueDropDeadLetterReply = codec.Field{Name: "queue.drop_dead_letter.reply.status", Clause: rulesQueueDropDeadLetterReply}
+)
+
+const rulesQueueLargestGroupsRequest = "Q-189"
+
+// Fields of QueueLargestGroupsRequest as errors name them.
+var (
+	valueQueueLargestGroupsRequest       = codec.Field{Name: "queue.largest_groups", Clause: rulesQueueLargestGroupsRequest}
+	fieldQueueLargestGroupsRequest_Route = codec.Field{Name: "queue.largest_groups.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueLargestGroupsRequest}
+	fieldQueueLargestGroupsRequest_Limit = codec.Field{Name: "queue.largest_groups.limit", Bound: "queue_batch_max", Clause: rulesQueueLargestGroupsRequest}
+)
+
+const rulesQueueLargestGroupsReply = "Q-189"
+
+// Fields of QueueLargestGroupsReply as errors name them.
+var (
+	valueQueueLargestGroupsReply           = codec.Field{Name: "queue.largest_groups.reply", Clause: rulesQueueLargestGroupsReply}
+	statusQueueLargestGroupsReply          = codec.Field{Name: "queue.largest_groups.reply.status", Clause: rulesQueueLargestGroupsReply}
+	fieldQueueLargestGroupsReply_Groups    = codec.Field{Name: "queue.largest_groups.reply.groups", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueLargestGroupsReply}
+	fieldQueueLargestGroupsReply_Truncated = codec.Field{Name: "queue.largest_groups.reply.truncated", Clause: rulesQueueLargestGroupsReply}
 )
 
 const rulesQueueNotify = "Q-19"

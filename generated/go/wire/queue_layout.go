@@ -780,6 +780,27 @@ var layoutQueueStoppedGroup = codec.Layout{
 	},
 }
 
+var layoutQueueLargeGroup = codec.Layout{
+	Name:  "queue.large_group",
+	Doc:   "A group that has a waiting job.",
+	Value: &valueQueueLargeGroup,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "group",
+			Field:    &fieldQueueLargeGroup_Group,
+			Type:     codec.TypeString,
+			Doc:      "Its name.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+		},
+		{
+			Name:  "waiting",
+			Field: &fieldQueueLargeGroup_Waiting,
+			Type:  codec.TypeU64,
+			Doc:   "Its jobs that are neither running nor dead, which count for group_max_waiting.",
+		},
+	},
+}
+
 var layoutQueueStep = codec.Layout{
 	Name:  "queue.step",
 	Doc:   "A step of a job as it was at one moment.",
@@ -4245,6 +4266,61 @@ var layoutQueueDropDeadLetterReply = codec.Layout{
 			Type:  codec.TypeU8,
 			Doc:   "Kind of the envelope.",
 			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueLargestGroupsRequest = codec.Layout{
+	Name:  "queue.largest_groups",
+	Doc:   "List the groups that have the most waiting jobs.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueLargestGroupsRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueLargestGroupsRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "limit",
+			Field:    &fieldQueueLargestGroupsRequest_Limit,
+			Type:     codec.TypeU32,
+			Doc:      "The most groups to return. Fewer are returned if they do not fit one reply.",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.QueueBatchMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueLargestGroupsReply = codec.Layout{
+	Name:  "queue.largest_groups.reply",
+	Doc:   "List the groups that have the most waiting jobs.",
+	Value: &valueQueueLargestGroupsReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueLargestGroupsReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "groups",
+			Field: &fieldQueueLargestGroupsReply_Groups,
+			Type:  codec.TypeList,
+			Doc:   "The groups.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "groups", Field: &fieldQueueLargestGroupsReply_Groups, Type: codec.TypePart, Doc: "The groups.", Part: &layoutQueueLargeGroup},
+		},
+		{
+			Name:  "truncated",
+			Field: &fieldQueueLargestGroupsReply_Truncated,
+			Type:  codec.TypeBool,
+			Doc:   "Whether more groups have a waiting job.",
 		},
 	},
 }

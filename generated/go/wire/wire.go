@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xec3291697f94b9c3
+	SpecFingerprint uint64 = 0x6c74cf761021ffe2
 	HelloVersion           = 1
 )
 

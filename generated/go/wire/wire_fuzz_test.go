@@ -520,6 +520,10 @@ func FuzzQueueStoppedGroup(f *testing.F) {
 	fuzzValue(f, &layoutQueueStoppedGroup, newValue[QueueStoppedGroup], newView[QueueStoppedGroupView], "0000000567726f757001010000000000000005010000000000000005")
 }
 
+func FuzzQueueLargeGroup(f *testing.F) {
+	fuzzValue(f, &layoutQueueLargeGroup, newValue[QueueLargeGroup], newView[QueueLargeGroupView], "0000000567726f75700000000000000005")
+}
+
 func FuzzQueueStep(f *testing.F) {
 	fuzzValue(f, &layoutQueueStep, newValue[QueueStep], newView[QueueStepView], "000000046e616d65000101010000000500000005000000050100000000000000050100000003010203")
 }
@@ -894,6 +898,14 @@ func FuzzQueueDropDeadLetterRequest(f *testing.F) {
 
 func FuzzQueueDropDeadLetterReply(f *testing.F) {
 	fuzzValue(f, &layoutQueueDropDeadLetterReply, newValue[QueueDropDeadLetterReply], newView[QueueDropDeadLetterReplyView], "00")
+}
+
+func FuzzQueueLargestGroupsRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueLargestGroupsRequest, newValue[QueueLargestGroupsRequest], newView[QueueLargestGroupsRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650100000005")
+}
+
+func FuzzQueueLargestGroupsReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueLargestGroupsReply, newValue[QueueLargestGroupsReply], newView[QueueLargestGroupsReplyView], "00000000010000000567726f7570000000000000000501")
 }
 
 func FuzzQueueNotify(f *testing.F) {

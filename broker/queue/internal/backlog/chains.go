@@ -38,6 +38,8 @@ type chains struct {
 	upcoming       *btree.BTreeG[*Job] // the jobs of groups that are not due yet, by dueBefore
 	aside          *btree.BTreeG[*Job] // the suspended jobs that are not in their groups yet, likewise
 
+	waiting waitingCounts
+
 	deepest uint8 // the greatest depth that a job has had
 	passing bool  // a job has had rows.Extras.PassesFrom
 
@@ -166,6 +168,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 func (b *Backlog) changeInChain(j *Job, to State, d *rows.Details) {
 	t, was, priority := j.Queue.chains, j.state, j.Priority
 	b.changeState(j, to, withLift(d, 0))
+	j.Queue.countWaiting(j, was, to)
 	group := t.groups[j.Extras().Group]
 	if group == nil {
 		return

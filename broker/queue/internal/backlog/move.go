@@ -15,6 +15,7 @@ func (q *Queue) insert(j *Job) {
 	q.stats.Jobs[Storing]++
 	q.backlog.totals.Jobs[Storing]++
 	q.chargeJob(j, 1)
+	q.countWaiting(j, Gone, Storing)
 	q.takeUniqueKey(j) // which a loaded dead letter or stub releases at once
 }
 

@@ -45,6 +45,7 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.signal" => Box::pin(method_queue_signal(client, v)),
         "queue.retry_dead" => Box::pin(method_queue_retry_dead(client, v)),
         "queue.drop_dead" => Box::pin(method_queue_drop_dead(client, v)),
+        "queue.largest_groups" => Box::pin(method_queue_largest_groups(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
         "stream.create_consumer" => Box::pin(method_stream_create_consumer(client, v)),
@@ -327,6 +328,12 @@ async fn method_queue_retry_dead(client: &crate::Client, v: &NamedValue) -> Resu
 async fn method_queue_drop_dead(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueDropDeadOptions::default();
     client.queue().drop_dead(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_queue_largest_groups(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueLargestGroupsOptions::default();
+    let out = match v.get("limit") { Some(x) => out.limit(x.parse::<u32>()?), None => out };
+    client.queue().largest_groups(v.field("route")?.parse::<String>()?, out).await.map(show_queue_largest_groups)
 }
 
 async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -803,6 +810,20 @@ fn show_queue_signal_receipt(r: crate::QueueSignalReceipt) -> NamedValue {
     NamedValue::record([
         ("step", NamedValue::text(r.step)),
         ("duplicate", NamedValue::text(r.duplicate)),
+    ])
+}
+
+fn show_queue_large_group(r: crate::QueueLargeGroup) -> NamedValue {
+    NamedValue::record([
+        ("group", NamedValue::text(r.group)),
+        ("waiting", NamedValue::text(r.waiting)),
+    ])
+}
+
+fn show_queue_largest_groups(r: crate::QueueLargestGroups) -> NamedValue {
+    NamedValue::record([
+        ("groups", NamedValue::List(r.groups.into_iter().map(|one| show_queue_large_group(one)).collect())),
+        ("truncated", NamedValue::text(r.truncated)),
     ])
 }
 

@@ -1420,6 +1420,48 @@ pub(crate) fn decode_queue_signal_receipt(r: super::queue::QueueSignalReply) -> 
     }
 }
 
+/// A group that has a waiting job.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueLargeGroup {
+    /// Its name. The limit is 4096 bytes (queue_group_bytes_max).
+    pub group: String,
+    /// Its jobs that are neither running nor dead, which count for group_max_waiting.
+    pub waiting: u64,
+}
+
+impl QueueLargeGroup {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(group: impl Into<String>, waiting: u64) -> Self {
+        Self { group: group.into(), waiting: waiting }
+    }
+}
+
+pub(crate) fn decode_queue_large_group(r: super::queue::QueueLargeGroup) -> QueueLargeGroup {
+    QueueLargeGroup {
+        group: r.group,
+        waiting: r.waiting,
+    }
+}
+
+/// The result of queue.largest_groups.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueLargestGroups {
+    /// The groups.
+    pub groups: Vec<QueueLargeGroup>,
+    /// Whether more groups have a waiting job.
+    pub truncated: bool,
+}
+
+pub(crate) fn decode_queue_largest_groups(r: super::queue::QueueLargestGroupsReply) -> QueueLargestGroups {
+    QueueLargestGroups {
+        groups: r.groups.into_iter().map(|one| self::decode_queue_large_group(one)).collect::<Vec<_>>(),
+        truncated: r.truncated,
+    }
+}
+
 /// The result of stream.locate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -3821,6 +3863,44 @@ impl crate::QueueClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::QUEUE_DROP_DEAD, &request?, 0).await.map(|_| ())
+    }
+}
+
+/// The options of queue.largest_groups.
+#[derive(Clone, Debug, Default)]
+pub struct QueueLargestGroupsOptions {
+    pub(crate) limit: u32,
+}
+
+impl QueueLargestGroupsOptions {
+    /// The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+    /// (queue_batch_max). The default is 10, and zero selects it.
+    #[must_use]
+    pub fn limit(mut self, limit: u32) -> Self {
+        self.limit = limit;
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
+    /// broker lacks the capability job_states.
+    ///
+    /// route: The queue.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full.
+    pub async fn largest_groups(&self, route: impl AsRef<str>, options: QueueLargestGroupsOptions) -> Result<QueueLargestGroups, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_LARGEST_GROUPS, route.as_ref(), || {
+            Ok(super::queue::QueueLargestGroupsRequest {
+                route: route.as_ref().to_owned(),
+                limit: crate::core::method::unless_zero(options.limit),
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_LARGEST_GROUPS, &request?, 0).await.map(self::decode_queue_largest_groups)
     }
 }
 

@@ -1086,6 +1086,29 @@ impl Record for QueueStoppedGroup {
     }
 }
 
+/// A group that has a waiting job.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueLargeGroup {
+    /// Its name; at most queue_group_bytes_max bytes.
+    pub group: String,
+    /// Its jobs that are neither running nor dead, which count for group_max_waiting.
+    pub waiting: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueLargeGroup {
+    fn write(&self, w: &mut Writer) {
+        w.field("group", "queue_group_bytes_max").text(&self.group, bounds::QUEUE_GROUP_BYTES_MAX, false);
+        w.field("waiting", "").u64(self.waiting);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let group = r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?;
+        let waiting = r.u64()?;
+        Ok(Self { group, waiting, _extensible: () })
+    }
+}
+
 /// A step of a job as it was at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStep {
@@ -4617,6 +4640,59 @@ impl Record for QueueDropDeadLetterReply {
     }
 }
 
+/// List the groups that have the most waiting jobs.
+/// Rules: Q-189.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueLargestGroupsRequest {
+    /// The queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The most groups to return. Fewer are returned if they do not fit one reply; 1 to queue_batch_max.
+    pub limit: Option<u32>,
+    pub _extensible: (),
+}
+
+impl Record for QueueLargestGroupsRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.flag(self.limit.is_some());
+        if let Some(v) = &self.limit {
+            w.field("limit", "queue_batch_max").ranged(*v, 1, bounds::QUEUE_BATCH_MAX.into());
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let limit = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_BATCH_MAX.into())?) } else { None };
+        Ok(Self { route, limit, _extensible: () })
+    }
+}
+
+/// List the groups that have the most waiting jobs.
+/// Rules: Q-189.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueLargestGroupsReply {
+    /// The groups; at most queue_batch_max items, at most reply_value_max bytes.
+    pub groups: Vec<QueueLargeGroup>,
+    /// Whether more groups have a waiting job.
+    pub truncated: bool,
+    pub _extensible: (),
+}
+
+impl Record for QueueLargestGroupsReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.list_field("groups", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.groups, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.flag(self.truncated);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let groups = r.list(Ends::Count(32), 12, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueLargeGroup::read(r))?;
+        let truncated = r.flag()?;
+        Ok(Self { groups, truncated, _extensible: () })
+    }
+}
+
 /// A message has become ready.
 /// Rules: Q-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -6027,6 +6103,29 @@ impl Request for QueueDropDeadLetterRequest {
 
 impl Operation for QueueDropDeadLetterRequest {
     type Reply = QueueDropDeadLetterReply;
+}
+
+impl Request for QueueLargestGroupsRequest {
+    const TYPE: u16 = 264;
+    const NAME: &str = "queue.largest_groups";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::JOB_STATES
+    }
+}
+
+impl Operation for QueueLargestGroupsRequest {
+    type Reply = QueueLargestGroupsReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

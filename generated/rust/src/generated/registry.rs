@@ -193,6 +193,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "queue.retry_dead_letter", kind: 262, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueRetryDeadLetterReply> },
     RecordCodec { name: "queue.drop_dead_letter", kind: 263, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueDropDeadLetterRequest> },
     RecordCodec { name: "queue.drop_dead_letter", kind: 263, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueDropDeadLetterReply> },
+    RecordCodec { name: "queue.largest_groups", kind: 264, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueLargestGroupsRequest> },
+    RecordCodec { name: "queue.largest_groups", kind: 264, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueLargestGroupsReply> },
     RecordCodec { name: "queue.notify", kind: 209, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueNotify> },
     RecordCodec { name: "queue.recall", kind: 224, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueRecall> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamBeginRequest> },

@@ -17,6 +17,8 @@ import type {
   QueueJobRecord,
   QueueJobWait,
   QueueKeyLimits,
+  QueueLargeGroup,
+  QueueLargestGroups,
   QueueMessageInfo,
   QueueMessageState,
   QueueParent,
@@ -165,6 +167,9 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   if (name === 'queue.drop_dead') {
     await $queue(client).dropDead(v['route'] as string, BigInt(String(v['message_id'])), { signal });
     return null;
+  }
+  if (name === 'queue.largest_groups') {
+    return showQueueLargestGroups(await $queue(client).largestGroups(v['route'] as string, { ...(Object.hasOwn(v, 'limit') ? { limit: Number(v['limit']) } : {}), signal }));
   }
   if (name === 'stream.delete') {
     await $stream(client).delete(v['route'] as string, { signal });
@@ -492,6 +497,20 @@ function showQueueSignalReceipt(r: QueueSignalReceipt): unknown {
   return {
     step: String(r.step),
     duplicate: String(r.duplicate),
+  };
+}
+
+function showQueueLargeGroup(r: QueueLargeGroup): unknown {
+  return {
+    group: String(r.group),
+    waiting: String(r.waiting),
+  };
+}
+
+function showQueueLargestGroups(r: QueueLargestGroups): unknown {
+  return {
+    groups: r.groups.map((one) => showQueueLargeGroup(one)),
+    truncated: String(r.truncated),
   };
 }
 

@@ -139,6 +139,7 @@ export type OperationName =
   | 'queue.signal'
   | 'queue.retry_dead'
   | 'queue.drop_dead'
+  | 'queue.largest_groups'
   | 'stream.delete'
   | 'stream.locate'
   | 'stream.create_consumer'

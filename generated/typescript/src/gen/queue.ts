@@ -887,6 +887,25 @@ export function readQueueStoppedGroup(r: Reader): QueueStoppedGroup {
   return { group: $group, paused: $paused, pausedUntil: $pausedUntil, deadLetter: $deadLetter };
 }
 
+/** A group that has a waiting job. */
+export interface QueueLargeGroup {
+  /** Its name; at most queue_group_bytes_max bytes. */
+  readonly group: string;
+  /** Its jobs that are neither running nor dead, which count for group_max_waiting. */
+  readonly waiting: bigint;
+}
+
+export function writeQueueLargeGroup(w: Writer, v: QueueLargeGroup): void {
+  w.field('group', 'queue_group_bytes_max').text(v.group, queueGroupBytesMax);
+  w.field('waiting').u64(v.waiting);
+}
+
+export function readQueueLargeGroup(r: Reader): QueueLargeGroup {
+  const $group = r.text(queueGroupBytesMax);
+  const $waiting = r.u64();
+  return { group: $group, waiting: $waiting };
+}
+
 /** A step of a job as it was at one moment. */
 export interface QueueStep {
   /** Its name; at most queue_step_name_bytes_max bytes. */
@@ -4269,6 +4288,56 @@ function readQueueDropDeadLetterReply(r: Reader): QueueDropDeadLetterReply {
 }
 
 /**
+ * List the groups that have the most waiting jobs.
+ * Rules: Q-189.
+ */
+export interface QueueLargestGroupsRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The most groups to return. Fewer are returned if they do not fit one reply; 1 to queue_batch_max. */
+  readonly limit?: number | undefined;
+}
+
+function writeQueueLargestGroupsRequest(w: Writer, v: QueueLargestGroupsRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  if (w.flag(v.limit)) {
+    w.field('limit', 'queue_batch_max').u32(w.range(v.limit, 1, queueBatchMax));
+  }
+}
+
+function readQueueLargestGroupsRequest(r: Reader): QueueLargestGroupsRequest {
+  const $route = r.route(routeBytesMax);
+  const $limit = r.bool() ? r.range(r.u32(), 1, queueBatchMax) : undefined;
+  return { route: $route, limit: $limit };
+}
+
+/**
+ * List the groups that have the most waiting jobs.
+ * Rules: Q-189.
+ */
+export interface QueueLargestGroupsReply {
+  /** The groups; at most queue_batch_max items, at most reply_value_max bytes. */
+  readonly groups: readonly QueueLargeGroup[];
+  /** Whether more groups have a waiting job. */
+  readonly truncated: boolean;
+}
+
+function writeQueueLargestGroupsReply(w: Writer, v: QueueLargestGroupsReply): void {
+  w.u8(0);
+  w.field('groups', 'queue_batch_max', 'reply_value_max');
+  w.u32(v.groups.length);
+  w.list(v.groups, queueBatchMax, replyValueMax, writeQueueLargeGroup);
+  w.bool(v.truncated);
+}
+
+function readQueueLargestGroupsReply(r: Reader): QueueLargestGroupsReply {
+  r.constant(r.u8(), 0);
+  const $groups = r.list(r.u32(), 12, queueBatchMax, replyValueMax, readQueueLargeGroup);
+  const $truncated = r.bool();
+  return { groups: $groups, truncated: $truncated };
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -5036,6 +5105,23 @@ export const queueDropDeadLetter: Operation<QueueDropDeadLetterRequest, QueueDro
   needs: () => Capability.jobStates,
   request: /* @__PURE__ */ codec(writeQueueDropDeadLetterRequest, readQueueDropDeadLetterRequest),
   reply: /* @__PURE__ */ codec(writeQueueDropDeadLetterReply, readQueueDropDeadLetterReply),
+};
+
+/**
+ * List the groups that have the most waiting jobs.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+ * Rules: Q-189.
+ */
+export const queueLargestGroups: Operation<QueueLargestGroupsRequest, QueueLargestGroupsReply> = {
+  name: 'queue.largest_groups',
+  domain: 'queue',
+  type: 264,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.jobStates,
+  request: /* @__PURE__ */ codec(writeQueueLargestGroupsRequest, readQueueLargestGroupsRequest),
+  reply: /* @__PURE__ */ codec(writeQueueLargestGroupsReply, readQueueLargestGroupsReply),
 };
 
 /**

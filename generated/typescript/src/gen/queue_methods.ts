@@ -45,6 +45,9 @@ import {
   type QueueJobWait as Wire_QueueJobWait,
   type QueueKeyLimitsReply as Wire_QueueKeyLimitsReply,
   type QueueKeyLimitsRequest,
+  type QueueLargeGroup as Wire_QueueLargeGroup,
+  type QueueLargestGroupsReply as Wire_QueueLargestGroupsReply,
+  type QueueLargestGroupsRequest,
   type QueueMessageInfo as Wire_QueueMessageInfo,
   type QueueParent as Wire_QueueParent,
   type QueuePauseRequest,
@@ -85,6 +88,7 @@ import {
   queueGetUnique,
   queueInfo,
   queueKeyLimits,
+  queueLargestGroups,
   queuePause,
   queuePeek,
   queuePurge,
@@ -998,6 +1002,38 @@ export function decodeQueueSignalReceipt($engine: Engine, $r: Wire_QueueSignalRe
   });
 }
 
+/** A group that has a waiting job. */
+export interface QueueLargeGroup {
+  /** Its name. The limit is 4096 bytes (queue_group_bytes_max). */
+  readonly group: string;
+  /** Its jobs that are neither running nor dead, which count for group_max_waiting. */
+  readonly waiting: bigint;
+}
+
+/** @internal */
+export function decodeQueueLargeGroup($engine: Engine, $r: Wire_QueueLargeGroup): QueueLargeGroup {
+  return stringifiable($engine, {
+    group: $r.group,
+    waiting: $r.waiting,
+  });
+}
+
+/** The result of queue.largest_groups. */
+export interface QueueLargestGroups {
+  /** The groups. */
+  readonly groups: readonly QueueLargeGroup[];
+  /** Whether more groups have a waiting job. */
+  readonly truncated: boolean;
+}
+
+/** @internal */
+export function decodeQueueLargestGroups($engine: Engine, $r: Wire_QueueLargestGroupsReply): QueueLargestGroups {
+  return stringifiable($engine, {
+    groups: $r.groups.map((one) => decodeQueueLargeGroup($engine, one)),
+    truncated: $r.truncated,
+  });
+}
+
 /** The options of queue.send. */
 export interface SendOptions extends CallOptions {
   /**
@@ -1561,6 +1597,15 @@ export interface QueueRetryDeadOptions extends CallOptions {
 
 /** The options of queue.drop_dead. */
 export interface QueueDropDeadOptions extends CallOptions {
+}
+
+/** The options of queue.largest_groups. */
+export interface QueueLargestGroupsOptions extends CallOptions {
+  /**
+   * The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+   * (queue_batch_max). The default is 10, and zero selects it.
+   */
+  readonly limit?: number | undefined;
 }
 
 /** The generated methods of the queue client. */
@@ -2185,5 +2230,20 @@ export class QueueMethods {
       messageId: encodeId('messageId', messageId),
     });
     await ask(this.#engine, queueDropDeadLetter, route, $request, options.signal);
+  }
+
+  /**
+   * Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the broker
+   * lacks the capability job_states.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+   * route: The queue.
+   */
+  async largestGroups(route: string, options: QueueLargestGroupsOptions = {}): Promise<QueueLargestGroups> {
+    checkOptions(options, ['limit', 'signal'], this.#engine);
+    const $request = (): QueueLargestGroupsRequest => ({
+      route: route,
+      limit: options.limit === undefined ? undefined : unlessZero(options.limit),
+    });
+    return decodeQueueLargestGroups(this.#engine, await ask(this.#engine, queueLargestGroups, route, $request, options.signal));
   }
 }

@@ -164,6 +164,10 @@ public static partial class Methods
             await client.Queue.DropDeadAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueDropDeadOptions {  }, cancellationToken).ConfigureAwait(false);
             return null;
         }
+        if (name == "queue.largest_groups")
+        {
+            return Show(await client.Queue.LargestGroupsAsync(Parse<string>(v["route"]!), new QueueLargestGroupsOptions { Limit = v["limit"] is { } _someLimit ? Parse<uint>(_someLimit) : default(uint) }, cancellationToken).ConfigureAwait(false));
+        }
         if (name == "stream.delete")
         {
             await client.Stream.DeleteAsync(Parse<string>(v["route"]!), new StreamDeleteOptions {  }, cancellationToken).ConfigureAwait(false);
@@ -559,6 +563,18 @@ public static partial class Methods
     {
         ["step"] = ShowValue(r.Step),
         ["duplicate"] = ShowValue(r.Duplicate),
+    };
+
+    private static JsonNode Show(QueueLargeGroup r) => new JsonObject
+    {
+        ["group"] = ShowValue(r.Group),
+        ["waiting"] = ShowValue(r.Waiting),
+    };
+
+    private static JsonNode Show(QueueLargestGroups r) => new JsonObject
+    {
+        ["groups"] = ShowList(r.Groups.Select(each => Show(each))),
+        ["truncated"] = ShowValue(r.Truncated),
     };
 
     private static JsonNode Show(StreamLocation r) => new JsonObject

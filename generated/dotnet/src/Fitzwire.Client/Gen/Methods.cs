@@ -699,6 +699,23 @@ public sealed record QueueSignalReceipt
     public required bool Duplicate { get; init; }
 }
 
+/// <summary>A group that has a waiting job.</summary>
+/// <param name="Group">Its name. The limit is 4096 bytes (queue_group_bytes_max).</param>
+/// <param name="Waiting">Its jobs that are neither running nor dead, which count for group_max_waiting.</param>
+public sealed record QueueLargeGroup(string Group, ulong Waiting)
+{
+}
+
+/// <summary>The result of queue.largest_groups.</summary>
+public sealed record QueueLargestGroups
+{
+    /// <summary>The groups.</summary>
+    public required IReadOnlyList<QueueLargeGroup> Groups { get; init; }
+
+    /// <summary>Whether more groups have a waiting job.</summary>
+    public required bool Truncated { get; init; }
+}
+
 /// <summary>The result of stream.locate.</summary>
 public sealed record StreamLocation
 {
@@ -2639,6 +2656,41 @@ public partial class QueueClient
     }
 }
 
+/// <summary>The options of queue.largest_groups.</summary>
+public sealed record QueueLargestGroupsOptions
+{
+    /// <summary>
+    /// The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+    /// (queue_batch_max). The default is 10, and zero selects it.
+    /// </summary>
+    public uint Limit { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
+    /// broker lacks the capability job_states.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueLargestGroups> LargestGroupsAsync(string route, QueueLargestGroupsOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueLargestGroupsRequest Request() => Failures.Before("queue.largest_groups", route, () =>
+        {
+            return new Wire.QueueLargestGroupsRequest
+            {
+                Route = route,
+                Limit = Conversions.UnlessZero(options.Limit),
+            };
+        });
+        return Conversions.DecodeQueueLargestGroups(await Engine.AskAsync(Wire.Operations.QueueLargestGroups, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
 /// <summary>The options of stream.delete.</summary>
 public sealed record StreamDeleteOptions
 {
@@ -3464,6 +3516,12 @@ internal static partial class Conversions
 
     public static QueueSignalReceipt DecodeQueueSignalReceipt(Wire.QueueSignalReply r) =>
         new QueueSignalReceipt() { Step = r.Step, Duplicate = r.Duplicate };
+
+    public static QueueLargeGroup Decode(Wire.QueueLargeGroup r) =>
+        new QueueLargeGroup(r.Group, r.Waiting) {  };
+
+    public static QueueLargestGroups DecodeQueueLargestGroups(Wire.QueueLargestGroupsReply r) =>
+        new QueueLargestGroups() { Groups = r.Groups.Select(item => Conversions.Decode(item)).ToArray(), Truncated = r.Truncated };
 
     public static StreamLocation DecodeStreamLocation(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };

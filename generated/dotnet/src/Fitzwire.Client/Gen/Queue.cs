@@ -1133,6 +1133,32 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>A group that has a waiting job.</summary>
+internal sealed record QueueLargeGroup
+{
+    /// <summary>Its name; at most queue_group_bytes_max bytes.</summary>
+    public required string Group { get; init; }
+
+    /// <summary>Its jobs that are neither running nor dead, which count for group_max_waiting.</summary>
+    public required ulong Waiting { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueLargeGroup(Writer w, QueueLargeGroup v)
+    {
+        w.Field("group", "queue_group_bytes_max").Text(v.Group, Bounds.QueueGroupBytesMax);
+        w.Field("waiting", "").U64(v.Waiting);
+    }
+
+    public static QueueLargeGroup ReadQueueLargeGroup(Reader r)
+    {
+        string _group = r.Text(Bounds.QueueGroupBytesMax);
+        ulong _waiting = r.U64();
+        return new() { Group = _group, Waiting = _waiting };
+    }
+}
+
 /// <summary>A step of a job as it was at one moment.</summary>
 internal sealed record QueueStep
 {
@@ -5601,6 +5627,74 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// List the groups that have the most waiting jobs.
+/// Rules: Q-189.
+/// </summary>
+internal sealed record QueueLargestGroupsRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>
+    /// The most groups to return. Fewer are returned if they do not fit one reply; 1 to queue_batch_max.
+    /// </summary>
+    public uint? Limit { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueLargestGroupsRequest(Writer w, QueueLargestGroupsRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Flag(v.Limit is not null);
+        if (v.Limit is { } _limit)
+        {
+            w.Field("limit", "queue_batch_max").U32(w.Within(_limit, 1, Bounds.QueueBatchMax));
+        }
+    }
+
+    public static QueueLargestGroupsRequest ReadQueueLargestGroupsRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        uint? _limit = r.Flag() ? r.Within(r.U32(), 1, Bounds.QueueBatchMax) : null;
+        return new() { Route = _route, Limit = _limit };
+    }
+}
+
+/// <summary>
+/// List the groups that have the most waiting jobs.
+/// Rules: Q-189.
+/// </summary>
+internal sealed record QueueLargestGroupsReply
+{
+    /// <summary>The groups; at most queue_batch_max items, at most reply_value_max bytes.</summary>
+    public required IReadOnlyList<QueueLargeGroup> Groups { get; init; }
+
+    /// <summary>Whether more groups have a waiting job.</summary>
+    public required bool Truncated { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueLargestGroupsReply(Writer w, QueueLargestGroupsReply v)
+    {
+        w.U8(0);
+        w.Field("groups", "queue_batch_max", "reply_value_max");
+        w.U32((uint)v.Groups.Count);
+        w.List(v.Groups, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueLargeGroup);
+        w.Flag(v.Truncated);
+    }
+
+    public static QueueLargestGroupsReply ReadQueueLargestGroupsReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        IReadOnlyList<QueueLargeGroup> _groups = r.List(r.U32(), 12, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueLargeGroup);
+        bool _truncated = r.Flag();
+        return new() { Groups = _groups, Truncated = _truncated };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -6434,6 +6528,24 @@ internal static partial class Operations
         Needs = request => Capability.JobStates,
         Request = new(Codecs.WriteQueueDropDeadLetterRequest, Codecs.ReadQueueDropDeadLetterRequest),
         Reply = new(Codecs.WriteQueueDropDeadLetterReply, Codecs.ReadQueueDropDeadLetterReply),
+    };
+
+    /// <summary>
+    /// List the groups that have the most waiting jobs.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// Rules: Q-189.
+    /// </summary>
+    public static readonly Operation<QueueLargestGroupsRequest, QueueLargestGroupsReply> QueueLargestGroups = new()
+    {
+        Name = "queue.largest_groups",
+        Domain = "queue",
+        Type = 264,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobStates,
+        Request = new(Codecs.WriteQueueLargestGroupsRequest, Codecs.ReadQueueLargestGroupsRequest),
+        Reply = new(Codecs.WriteQueueLargestGroupsReply, Codecs.ReadQueueLargestGroupsReply),
     };
 
     /// <summary>

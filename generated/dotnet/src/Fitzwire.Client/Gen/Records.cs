@@ -179,6 +179,8 @@ internal static class Records
         RecordCodec.Of("queue.retry_dead_letter", 262, true, true, Operations.QueueRetryDeadLetter.Reply),
         RecordCodec.Of("queue.drop_dead_letter", 263, false, false, Operations.QueueDropDeadLetter.Request),
         RecordCodec.Of("queue.drop_dead_letter", 263, true, true, Operations.QueueDropDeadLetter.Reply),
+        RecordCodec.Of("queue.largest_groups", 264, false, false, Operations.QueueLargestGroups.Request),
+        RecordCodec.Of("queue.largest_groups", 264, true, true, Operations.QueueLargestGroups.Reply),
         RecordCodec.Of("queue.notify", 209, true, false, Messages.QueueNotify),
         RecordCodec.Of("queue.recall", 224, true, false, Messages.QueueRecall),
         RecordCodec.Of("stream.begin", 600, false, false, Operations.StreamBegin.Request),

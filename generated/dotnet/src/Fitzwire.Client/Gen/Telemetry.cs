@@ -249,6 +249,9 @@ public static class FitzTelemetry
     /// <summary>Remove one dead letter.</summary>
     public const string QueueDropDeadOperation = "queue.drop_dead";
 
+    /// <summary>List the groups that have the most waiting jobs.</summary>
+    public const string QueueLargestGroupsOperation = "queue.largest_groups";
+
     /// <summary>Remove a resource with all its records.</summary>
     public const string StreamDeleteOperation = "stream.delete";
 

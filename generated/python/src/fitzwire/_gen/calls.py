@@ -18,6 +18,8 @@ from .queue_methods import (
     QueueJobRecord,
     QueueJobWait,
     QueueKeyLimits,
+    QueueLargeGroup,
+    QueueLargestGroups,
     QueueMessageInfo,
     QueueParent,
     QueuePolicy,
@@ -321,6 +323,20 @@ def show_queue_signal_receipt(r: QueueSignalReceipt) -> Any:
     return {
         "step": r.step,
         "duplicate": str(r.duplicate).lower(),
+    }
+
+
+def show_queue_large_group(r: QueueLargeGroup) -> Any:
+    return {
+        "group": r.group,
+        "waiting": str(r.waiting),
+    }
+
+
+def show_queue_largest_groups(r: QueueLargestGroups) -> Any:
+    return {
+        "groups": [show_queue_large_group(one) for one in r.groups],
+        "truncated": str(r.truncated).lower(),
     }
 
 
@@ -872,6 +888,15 @@ async def call_Queue_drop_dead(client: Client, v: dict[str, Any]) -> Any:
     await client.queue.drop_dead(**given)
 
 
+async def call_Queue_largest_groups(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "limit" in v:
+        given["limit"] = int(v["limit"])
+    return show_queue_largest_groups(await client.queue.largest_groups(**given))
+
+
 async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
@@ -1096,6 +1121,7 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.signal": call_Queue_signal,
     "queue.retry_dead": call_Queue_retry_dead,
     "queue.drop_dead": call_Queue_drop_dead,
+    "queue.largest_groups": call_Queue_largest_groups,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
     "stream.create_consumer": call_Stream_create_consumer,

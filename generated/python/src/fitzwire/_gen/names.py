@@ -140,6 +140,7 @@ OperationName: TypeAlias = Literal[
     "queue.signal",
     "queue.retry_dead",
     "queue.drop_dead",
+    "queue.largest_groups",
     "stream.delete",
     "stream.locate",
     "stream.create_consumer",

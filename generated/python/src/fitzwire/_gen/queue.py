@@ -968,6 +968,27 @@ def read_queue_stopped_group(r: Reader) -> QueueStoppedGroup:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueLargeGroup:
+    """A group that has a waiting job."""
+
+    group: str
+    """Its name; at most queue_group_bytes_max bytes."""
+    waiting: int
+    """Its jobs that are neither running nor dead, which count for group_max_waiting."""
+
+
+def write_queue_large_group(w: Writer, v: QueueLargeGroup) -> None:
+    w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    w.field("waiting", "").u64(v.waiting)
+
+
+def read_queue_large_group(r: Reader) -> QueueLargeGroup:
+    _group = r.text(QUEUE_GROUP_BYTES_MAX)
+    _waiting = r.u64()
+    return QueueLargeGroup(group=_group, waiting=_waiting)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueStep:
     """A step of a job as it was at one moment."""
 
@@ -4504,6 +4525,58 @@ def read_queue_drop_dead_letter_reply(r: Reader) -> QueueDropDeadLetterReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueLargestGroupsRequest:
+    """List the groups that have the most waiting jobs.
+    Rules: Q-189.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    limit: int | None = None
+    """The most groups to return. Fewer are returned if they do not fit one reply; 1 to queue_batch_max."""
+
+
+def write_queue_largest_groups_request(w: Writer, v: QueueLargestGroupsRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.flag(v.limit is not None)
+    if v.limit is not None:
+        w.field("limit", "queue_batch_max").u32(w.within(v.limit, 1, QUEUE_BATCH_MAX))
+
+
+def read_queue_largest_groups_request(r: Reader) -> QueueLargestGroupsRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _limit = r.within(r.u32(), 1, QUEUE_BATCH_MAX) if r.flag() else None
+    return QueueLargestGroupsRequest(route=_route, limit=_limit)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueLargestGroupsReply:
+    """List the groups that have the most waiting jobs.
+    Rules: Q-189.
+    """
+
+    groups: tuple[QueueLargeGroup, ...]
+    """The groups; at most queue_batch_max items, at most reply_value_max bytes."""
+    truncated: bool
+    """Whether more groups have a waiting job."""
+
+
+def write_queue_largest_groups_reply(w: Writer, v: QueueLargestGroupsReply) -> None:
+    w.u8(0)
+    w.field("groups", "queue_batch_max", "reply_value_max")
+    w.u32(len(v.groups))
+    w.items(v.groups, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_large_group)
+    w.flag(v.truncated)
+
+
+def read_queue_largest_groups_reply(r: Reader) -> QueueLargestGroupsReply:
+    r.constant(r.u8(), 0)
+    _groups = r.items(r.u32(), 12, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_large_group)
+    _truncated = r.flag()
+    return QueueLargestGroupsReply(groups=_groups, truncated=_truncated)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -5239,6 +5312,22 @@ QUEUE_DROP_DEAD_LETTER: Final[Operation[QueueDropDeadLetterRequest, QueueDropDea
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.message_not_dead, queue.backend_error.
 Rules: Q-186.
+"""
+
+QUEUE_LARGEST_GROUPS: Final[Operation[QueueLargestGroupsRequest, QueueLargestGroupsReply]] = Operation(
+    name="queue.largest_groups",
+    domain="queue",
+    type=264,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_STATES,
+    request=Codec(write=write_queue_largest_groups_request, read=read_queue_largest_groups_request),
+    reply=Codec(write=write_queue_largest_groups_reply, read=read_queue_largest_groups_reply),
+)
+"""List the groups that have the most waiting jobs.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+Rules: Q-189.
 """
 
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")

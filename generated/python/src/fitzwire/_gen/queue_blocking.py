@@ -18,6 +18,7 @@ from .queue_methods import (
     QueueInfo,
     QueueJobRecord,
     QueueKeyLimits,
+    QueueLargestGroups,
     QueueMessageInfo,
     QueueMessageState,
     QueueParent,
@@ -572,3 +573,13 @@ class BlockingQueueMethods(Domain):
         message_id: The ID of the dead letter.
         """
         return self._connection.run(lambda _client: _client.queue.drop_dead(route=route, message_id=message_id))
+
+    def largest_groups(self, route: str, *, limit: int | None = 0) -> QueueLargestGroups:
+        """Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
+        broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        limit: The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+        (queue_batch_max). The default is 10, and zero selects it.
+        """
+        return self._connection.run(lambda _client: _client.queue.largest_groups(route=route, limit=limit))

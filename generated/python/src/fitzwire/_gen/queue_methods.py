@@ -46,6 +46,7 @@ from .queue import (
     QUEUE_GET_UNIQUE,
     QUEUE_INFO,
     QUEUE_KEY_LIMITS,
+    QUEUE_LARGEST_GROUPS,
     QUEUE_PAUSE,
     QUEUE_PEEK,
     QUEUE_PURGE,
@@ -83,6 +84,9 @@ from .queue import (
     QueueJobWait as WireQueueJobWait,
     QueueKeyLimitsReply as WireQueueKeyLimitsReply,
     QueueKeyLimitsRequest as WireQueueKeyLimitsRequest,
+    QueueLargeGroup as WireQueueLargeGroup,
+    QueueLargestGroupsReply as WireQueueLargestGroupsReply,
+    QueueLargestGroupsRequest as WireQueueLargestGroupsRequest,
     QueueMessageInfo as WireQueueMessageInfo,
     QueueMessageState as WireQueueMessageState,
     QueueParent as WireQueueParent,
@@ -1088,6 +1092,46 @@ def decode_queue_signal_receipt(r: WireQueueSignalReply) -> QueueSignalReceipt:
 _queue_signal_receipt_decode = decode_queue_signal_receipt
 
 
+@_dataclass(frozen=True, slots=True)
+class QueueLargeGroup:
+    """A group that has a waiting job."""
+
+    group: str
+    """Its name. The limit is 4096 bytes (queue_group_bytes_max)."""
+    waiting: int
+    """Its jobs that are neither running nor dead, which count for group_max_waiting."""
+
+
+def decode_queue_large_group(r: WireQueueLargeGroup) -> QueueLargeGroup:
+    return QueueLargeGroup(
+        group=r.group,
+        waiting=r.waiting,
+    )
+
+
+_queue_large_group_decode = decode_queue_large_group
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueLargestGroups:
+    """The result of queue.largest_groups."""
+
+    groups: Sequence[QueueLargeGroup]
+    """The groups."""
+    truncated: bool
+    """Whether more groups have a waiting job."""
+
+
+def decode_queue_largest_groups(r: WireQueueLargestGroupsReply) -> QueueLargestGroups:
+    return QueueLargestGroups(
+        groups=tuple(_queue_large_group_decode(_one) for _one in r.groups),
+        truncated=r.truncated,
+    )
+
+
+_queue_largest_groups_decode = decode_queue_largest_groups
+
+
 class QueueMethods:
     """The generated methods of the queue client."""
 
@@ -1903,3 +1947,18 @@ class QueueMethods:
                 message_id=_encode_id("message_id", message_id),
             )
         await self._engine.ask(QUEUE_DROP_DEAD_LETTER, _request)
+
+    async def largest_groups(self, route: str, *, limit: int | None = 0) -> QueueLargestGroups:
+        """Returns the groups that have the most waiting jobs, the largest first. It fails with conn.unsupported if the
+        broker lacks the capability job_states.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        limit: The most groups to return. Fewer are returned if they do not fit one reply. The range is 1 to 1024
+        (queue_batch_max). The default is 10, and zero selects it.
+        """
+        with _naming(QUEUE_LARGEST_GROUPS, route):
+            _request = WireQueueLargestGroupsRequest(
+                route=route,
+                limit=limit or None,
+            )
+        return _queue_largest_groups_decode(await self._engine.ask(QUEUE_LARGEST_GROUPS, _request))

@@ -87,6 +87,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     261: "request",
     262: "request",
     263: "request",
+    264: "request",
     300: "request",
     301: "request",
     302: "push",

@@ -569,6 +569,17 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		return nil, c.Queue().DropDead(ctx, argRoute, argMessageID, o)
+	case "queue.largest_groups":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.QueueLargestGroupsOptions{}
+		if x, ok := v["limit"]; ok {
+			o.Limit = scan[uint32](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().LargestGroups(ctx, argRoute, o)
+		return _showQueueLargestGroups(r), err
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -1272,6 +1283,20 @@ func _showQueueSignalReceipt(r fitz.QueueSignalReceipt) any {
 	out := map[string]any{}
 	out["step"] = r.Step
 	out["duplicate"] = fmt.Sprint(r.Duplicate)
+	return out
+}
+
+func _showQueueLargeGroup(r fitz.QueueLargeGroup) any {
+	out := map[string]any{}
+	out["group"] = r.Group
+	out["waiting"] = fmt.Sprint(r.Waiting)
+	return out
+}
+
+func _showQueueLargestGroups(r fitz.QueueLargestGroups) any {
+	out := map[string]any{}
+	out["groups"] = convert(r.Groups, func(one fitz.QueueLargeGroup) any { return _showQueueLargeGroup(one) })
+	out["truncated"] = fmt.Sprint(r.Truncated)
 	return out
 }
 
