@@ -18,7 +18,7 @@ import (
 type endingsModel struct {
 	world
 	*rand.Rand
-	lossy          bool // the disk fills and the limits are low, so there may be gaps
+	lossy          bool // the limits are low, so there may be gaps. A full disk alone makes none
 	client, writer session
 	standby        *queue.Mirror
 	delivered      []uint64
@@ -86,8 +86,20 @@ func (m *endingsModel) crash() {
 	m.begin()
 }
 
+// heal removes every obstacle. The pending endings must then move without a restart.
+func (m *endingsModel) heal() {
+	m.CutAfter(0)
+	m.Fill(false)
+	m.Resume()
+	m.writer.end()
+	m.Advance(2 * time.Second)
+	if !m.Dark() {
+		equal(m.t, m.endingInfo().PendingEndings, 0)
+	}
+}
+
 func (m *endingsModel) step() {
-	switch roll := m.IntN(40); {
+	switch roll := m.IntN(41); {
 	case roll < 9:
 		m.send()
 	case roll < 20:
@@ -106,11 +118,13 @@ func (m *endingsModel) step() {
 			m.writer = m.occupyStream()
 		}
 	case roll < 36:
-		m.Fill(m.lossy && roll == 34)
+		m.Fill(roll == 34)
 	case roll < 38:
 		m.CutAfter(1 + m.IntN(8))
 	case roll < 39:
 		m.crash()
+	case roll < 40:
+		m.heal()
 	default:
 		m.CutAfter(0)
 		storetest.TakeOver(m.World, m.standby)

@@ -262,6 +262,22 @@ func TestPurgeOfManyJobsLeavesNoGap(t *testing.T) {
 	}
 }
 
+func TestEndingsWaitForAFullDiskThroughARestart(t *testing.T) {
+	w := newWorld(t, func(l *bounds.Limits) { l.QueueEndingWaitMs = 500 })
+	s := w.streaming()
+	s.send(plain("a", "b")...)
+	w.Fill(true)
+	w.Advance(time.Second)
+	s.finishAll(2, "a b")
+	w.Advance(time.Minute)
+	equal(t, w.endingInfo().PendingEndings, 2)
+	w.PowerCut(0)
+	w.Advance(2 * time.Second) // the new lifetime has room
+	w.streamHas(endingLog, "1 completed", "2 completed")
+	equal(t, w.endingInfo().HasEndingGaps, false)
+	w.Check()
+}
+
 func TestJobsEndWhateverBecomesOfTheirStream(t *testing.T) {
 	occupy := func(w world) { w.occupyStream() }
 	for cause, c := range map[string]struct {
@@ -269,7 +285,6 @@ func TestJobsEndWhateverBecomesOfTheirStream(t *testing.T) {
 		spoil  func(world)
 		left   []string
 	}{
-		"storage full": {nil, func(w world) { w.Fill(true) }, nil},
 		"streams_per_family_max": {func(l *bounds.Limits) { l.StreamsPerFamilyMax = 1 }, func(w world) {
 			w.session().request(wire.TypeStreamBegin, &wire.StreamBeginRequest{Route: otherLog})
 		}, nil},

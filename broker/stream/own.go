@@ -45,7 +45,7 @@ func (f *family) appendOwn(w *write, with store.Batch) *domain.AppendFailure {
 	batch := slices.Grow(with, len(w.records)+commitOps)
 	f.put(w, r, &batch)
 	if reason := f.Store.NoRoom(batch); reason != "" {
-		return &domain.AppendFailure{Text: reason, Transient: true}
+		return &domain.AppendFailure{Text: reason, NoRoom: true}
 	}
 	r = f.applyWrite(w, r, &batch)
 	sequence := f.accepted

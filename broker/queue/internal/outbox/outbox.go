@@ -19,7 +19,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
 
-// warnEvery is the least time between two log lines about a family's gaps.
+// warnEvery is the least time between two log lines about a family's gaps, or about its wait for room.
 const warnEvery = time.Minute
 
 // Env is what an outbox works with.
@@ -39,6 +39,7 @@ type Outbox struct {
 	relays  map[string]*relay // by the path of a queue with pending endings
 	gaps    map[string]rows.Gaps
 	pending int64
+	room    roomWait
 	// unused is above the number of every row. A new relay starts there, and so reads past no deleted rows.
 	unused uint64
 	warnAt clock.Instant // from when the next gap is logged
@@ -46,7 +47,9 @@ type Outbox struct {
 
 // New returns an empty outbox.
 func New(env Env) *Outbox {
-	return &Outbox{env: env, relays: map[string]*relay{}, gaps: map[string]rows.Gaps{}}
+	o := &Outbox{env: env, relays: map[string]*relay{}, gaps: map[string]rows.Gaps{}}
+	o.room.outbox = o
+	return o
 }
 
 // Add adds an ending to the batch that ends its job. The caller submits that before it releases the lock.

@@ -69,13 +69,16 @@ type fixture struct {
 	appendedTotal, gapsTotal counter
 }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T) *fixture { return newFixtureWith(t, nil) }
+
+func newFixtureWith(t *testing.T, quotas store.Quotas) *fixture {
 	x := &fixture{
 		t: t, clock: clock.NewManual(time.Unix(1000, 0)), limits: bounds.Default(),
 		failures: map[string]*domain.AppendFailure{}, records: map[string][]domain.OwnRecord{},
 	}
 	x.limits.StoragePendingBytesMax, x.limits.QueueEndingWaitMs = pendingBytesMax, wait.Milliseconds()
 	x.data = store.New(&x.limits, x.clock, metrics.NewStorage(nil), func(err error) { t.Error(err) })
+	x.data.Divide(1, quotas)
 	if err := x.data.Open(store.Memory(storeBytes)); err != nil {
 		t.Fatal(err)
 	}
@@ -377,14 +380,72 @@ func TestFamilyBeyondTheLimitWaitsForNoBusyStream(t *testing.T) {
 	x.expectQueue(otherPath, 0, 1)
 }
 
-func TestFullStoreMakesGaps(t *testing.T) {
+func TestEndingsWaitForAFullStoreWithOneTimer(t *testing.T) {
 	x := newFixture(t)
 	x.fill(storeBytes - 1<<20)
+	x.complete(path, stream, 1, 2)
+	x.complete(otherPath, otherStream, 3)
+	for range 90 { // which is far beyond the wait for a busy stream
+		x.run(time.Second)
+	}
+	x.expectQueue(path, 2, 0)
+	if lines := strings.Count(x.log.String(), "wait for room"); x.wheel.Len() != 1 || len(x.tries) != 0 || lines != 2 {
+		t.Errorf("the wait has %d timers, %d appends and %d log lines", x.wheel.Len(), len(x.tries), lines)
+	}
+	x.complete(path, stream, 4)
+	x.fill(0)
+	x.run(time.Second)
+	x.expectStream(stream, 1, 2, 4)
+	x.expectStream(otherStream, 3)
+	x.expectIdle()
+}
+
+func TestEndingsMoveUpToAQuarterBeyondTheQuota(t *testing.T) {
+	const quota = 1 << 20
+	x := newFixtureWith(t, store.Quotas{1: quota})
+	x.fill(quota + quota/4 - 4096)
 	x.complete(path, stream, 1)
 	x.run(0)
-	x.expectStream(stream)
-	x.expectQueue(path, 0, 1)
-	x.expectCause(path, "storage full")
+	x.expectStream(stream, 1)
+	x.fill(quota + quota/4)
+	x.complete(path, stream, 2)
+	x.run(0)
+	x.run(2 * wait)
+	x.expectQueue(path, 1, 0)
+	x.fill(quota)
+	x.run(time.Second)
+	x.expectStream(stream, 1, 2)
+	x.expectIdle()
+}
+
+func TestFullStoreCostsTheLargestQueueOnlyTheExcess(t *testing.T) {
+	x := newFixture(t)
+	x.limits.QueuePendingEndingsMax = 5
+	x.fill(storeBytes - 1<<20)
+	x.complete(otherPath, otherStream, 1, 2)
+	x.complete(path, stream, 3, 4, 5, 6, 7)
+	x.run(0)
+	x.run(time.Second)
+	x.run(time.Second)
+	x.expectQueue(otherPath, 2, 0)
+	x.expectQueue(path, 3, 2)
+	x.expectCause(path, "queue_pending_endings_max")
+	x.fill(0)
+	x.run(time.Second)
+	x.expectStream(stream, 5, 6, 7)
+	x.expectStream(otherStream, 1, 2)
+	x.expectIdle()
+}
+
+func TestWaitForRoomDoesNotCountAsABusyStream(t *testing.T) {
+	x := newFixture(t)
+	x.complete(path, stream, 1)
+	for _, failure := range []*domain.AppendFailure{busy, {Text: "too large", NoRoom: true}, busy, nil} {
+		x.expectQueue(path, 1, 0)
+		x.failures[stream] = failure
+		x.run(2 * wait)
+	}
+	x.expectStream(stream, 1)
 	x.expectIdle()
 }
 

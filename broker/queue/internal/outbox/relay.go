@@ -23,7 +23,7 @@ const (
 const textTooMany = "queue_pending_endings_max is reached"
 
 // relay moves the endings of one queue in their order. It is a timer.Task. While it exists, it either
-// has its timer, waits for the store, or moves a page.
+// has its timer, waits for the store, is in the roomWait, or moves a page.
 type relay struct {
 	timer.Deadline
 	outbox *Outbox
@@ -35,6 +35,7 @@ type relay struct {
 	pages                 int           // since it has last waited for the store
 	amending              int           // rows that copyError is about to rewrite
 	givesUp               clock.Instant // on a busy stream; clock.Never unless the last append has failed
+	lackedRoom            bool          // at its last try
 }
 
 func (r *relay) key(number uint64) []byte {
@@ -70,14 +71,26 @@ func (r *relay) retryLater() {
 	r.outbox.env.Wheel.Set(r, r.outbox.env.Family.Clock.Now().Add(retryAfter))
 }
 
+// excess returns how many of its oldest endings it drops because of queue_pending_endings_max, if that is
+// positive. While storage is full, the family's excess falls on the queues with more than an equal
+// share of that limit, so that a flood in one queue costs the others nothing.
+func (r *relay) excess() int64 {
+	o := r.outbox
+	limit := o.env.Family.Limits.QueuePendingEndingsMax
+	if o.room.full {
+		return min(o.pending-limit, r.pending-limit/int64(len(o.relays)))
+	}
+	return r.pending - limit
+}
+
 // movePage reads and appends the oldest endings once the lock is released.
 func (r *relay) movePage() {
 	f, most := r.outbox.env.Family, int64(bounds.StorageSliceMax)
-	excess := r.pending - f.Limits.QueuePendingEndingsMax
+	excess := r.excess()
 	if excess > 0 {
 		most = min(most, excess)
-	} else if r.givesUp != clock.Never && r.mayWait() {
-		most = 1 // which is enough to find out whether the stream is still busy
+	} else if r.lackedRoom || r.givesUp != clock.Never && r.mayWait() {
+		most = 1 // which is enough to find out whether the obstacle remains
 	}
 	from, to := r.first, r.readable
 	f.Then(func() {
@@ -134,10 +147,8 @@ func (r *relay) read(from, to uint64, most int) *page {
 // append submits a page, without the lock.
 func (r *relay) append(p *page) *domain.AppendFailure {
 	f := r.outbox.env.Family
-	if reason := f.Store.Refusal(store.Adding); reason != "" {
-		// A store that was only behind still rejects deletes, or has caught up and accepts data again.
-		behind := f.Store.Refusal(store.Removing) != "" || f.Store.Refusal(store.Adding) != reason
-		return &domain.AppendFailure{Text: reason, Transient: behind}
+	if reason := noRoom(f.Store); reason != "" {
+		return &domain.AppendFailure{Text: reason, NoRoom: true}
 	}
 	stream, _ := rows.ParseEndings(p.stream) // which DecodeEnding has checked
 	return r.outbox.env.Streams.AppendOwn(f.Number, stream, p.records, p.deletions)
@@ -152,12 +163,17 @@ func (r *relay) mayWait() bool {
 // finish accounts for a page, and schedules the next step.
 func (r *relay) finish(p *page) {
 	o, f := r.outbox, r.outbox.env.Family
+	r.lackedRoom = p.failure != nil && p.failure.NoRoom
 	switch {
 	case p.failure == nil:
-		r.givesUp = clock.Never
+		r.givesUp, o.room.full = clock.Never, false
 		o.env.Metrics.EndingsAppendedTotal.Add(float64(len(p.records)))
 	case f.Store.Refusal(store.Removing) != "": // not even a gap can be stored
 		r.retryLater()
+		return
+	case r.lackedRoom:
+		r.givesUp = clock.Never
+		o.room.add(r)
 		return
 	case p.failure.Transient && r.mayWait():
 		r.givesUp = min(r.givesUp, f.Clock.Now().Add(domain.Ms(f.Limits.QueueEndingWaitMs)))
@@ -171,6 +187,7 @@ func (r *relay) finish(p *page) {
 	r.pages++
 	if r.first == r.next {
 		delete(o.relays, r.path)
+		o.room.full = o.room.full && len(o.relays) > 0
 	} else {
 		o.env.Wheel.Set(r, 0)
 	}
