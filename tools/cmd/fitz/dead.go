@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -25,7 +26,7 @@ type deadArgs struct {
 	Admin admin    `embed:""`
 }
 
-// deadHelp is the help of every command for dead letters.
+// deadHelp is the help of the commands that read dead letters.
 const deadHelp = "The exit code is 1 if an ID is not a dead letter; the other IDs are still processed. " + needsToken
 
 // ids returns the set of ids as the admin interface writes them.
@@ -99,11 +100,29 @@ func (d *deadArgs) change(ctx context.Context, k *asker, path string) (total adm
 		case err != nil:
 			return total, err
 		default:
-			total.Count, total.Skipped, ids = total.Count+changed.Count, total.Skipped+changed.Skipped, ids[size:]
-			total.SkippedBroken += changed.SkippedBroken
+			addChanged(&total, changed)
+			ids = ids[size:]
 		}
 	}
 	return total, nil
+}
+
+// addChanged adds one answer to a total, which keeps the earlier ReadyAt.
+func addChanged(total *adminapi.Changed, changed adminapi.Changed) {
+	total.Count += changed.Count
+	total.Skipped += changed.Skipped
+	total.SkippedBroken += changed.SkippedBroken
+	total.SkippedSuperseded += changed.SkippedSuperseded
+	total.Delayed += changed.Delayed
+	if changed.ReadyAt != "" && (total.ReadyAt == "" || firstDue(changed).Before(firstDue(*total))) {
+		total.ReadyAt = changed.ReadyAt
+	}
+}
+
+// firstDue returns ReadyAt, or the zero time if it is absent.
+func firstDue(changed adminapi.Changed) time.Time {
+	at, _ := time.Parse(time.RFC3339, changed.ReadyAt)
+	return at
 }
 
 func deadObject(m adminapi.DeadLetter) map[string]any {
@@ -112,10 +131,14 @@ func deadObject(m adminapi.DeadLetter) map[string]any {
 		headers[h.Name] = h.Value
 	}
 	priority, _ := strconv.ParseInt(m.Priority, 10, 32) // zero if it is absent
-	return withJobOptions(map[string]any{
+	object := withJobOptions(map[string]any{
 		"route": m.Route, "id": m.ID, "attempts": m.Attempts, "due_at": m.DueAt,
 		"reason": m.Reason, "sent_at": m.SentAt, "headers": headers,
 	}, m.Group, m.Unique, int32(priority))
+	if m.Superseded {
+		object["superseded"] = true
+	}
+	return object
 }
 
 type deadLsCmd struct {
@@ -124,7 +147,7 @@ type deadLsCmd struct {
 
 // Help is the long help text.
 func (*deadLsCmd) Help() string {
-	return "A last column, GROUP, appears if a dead letter has one. " + deadHelp
+	return "A last column, GROUP, appears if a dead letter has one. " + supersededHelp + "\n" + deadHelp
 }
 
 // Run lists dead letters.
@@ -134,14 +157,22 @@ func (c *deadLsCmd) Run(a *app) error {
 	}
 	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
+		superseded := supersededIDs{}
 		found, err := c.Args.each(ctx, k, false, func(m adminapi.DeadLetter, body []byte) error {
 			object := deadObject(m)
 			size := max(m.Size, uint64(len(body))) // older brokers send no size
 			object["bytes"] = size
+			if m.Superseded {
+				superseded[m.Route] = append(superseded[m.Route], m.ID)
+			}
 			return t.addNoted(object, "GROUP", m.Group, m.Route, m.ID, m.Attempts, m.DueAt,
 				sizeWithAttachment(object, size, m.HasAttachment, m.AttachmentSize), m.Reason)
 		})
-		return cmp.Or(t.end(err), c.Args.missing(found))
+		if err := t.end(err); err != nil {
+			return err
+		}
+		superseded.note(a)
+		return c.Args.missing(found)
 	})
 }
 
@@ -187,9 +218,16 @@ type deadRetryCmd struct {
 
 // Help is the long help text.
 func (*deadRetryCmd) Help() string {
-	return `Retrying a job in a flow also requeues the jobs that died of it. A dead letter is skipped while an unfinished job has its
-unique key, or while the step that it waits for is broken. The exit code is then 1 if its ID was given.
-` + deadHelp
+	return `A job that became a dead letter before the time that its send or "fitz queue reschedule" chose still waits for that time.
+"fitz queue run-now" with its ID ends the wait. Retrying a job in a flow also requeues the jobs that failed because of it.
+
+A dead letter is superseded if ` + supersededMeans + `. It is requeued only if its ID is given.
+Without IDs it is skipped and counted, and the exit code is 0.
+
+A dead letter is also skipped while an unfinished job has its unique key, or while the step that it waits for is broken. The exit
+code is then 1 if its ID was given. To run a corrected job instead, use "fitz queue send --unique KEY --replace".
+
+` + deadChangeHelp
 }
 
 // Run returns dead letters to their queue.
@@ -197,39 +235,86 @@ func (c *deadRetryCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Args.Route); err != nil {
 		return err
 	}
+	if c.Args.usesSession(a) {
+		return a.change(func(ctx context.Context, client *fitz.Client) error {
+			changed, err := c.Args.retryAsClient(ctx, a, client.Queue())
+			if err != nil {
+				return err
+			}
+			return c.report(a, changed, countSkipped)
+		})
+	}
 	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) error {
 		changed, err := c.Args.change(ctx, k, settings.AdminPathDeadRetry)
 		if err != nil {
 			return err
 		}
-		object := map[string]any{"count": changed.Count}
-		line := "returned " + counted(changed.Count, "dead letter") + " to " + display.Text(c.Args.Route)
-		var skipped error
-		if changed.Skipped > 0 {
-			object["skipped"] = changed.Skipped
-			if changed.SkippedBroken > 0 {
-				object["skipped_broken"] = changed.SkippedBroken
-			}
-			if !a.json {
-				line += explainSkipped(a, changed)
-			}
-			if len(c.Args.IDs) > 0 {
-				skipped = fmt.Errorf("skipped %d of the dead letters that were named", changed.Skipped)
-			}
-		}
-		return cmp.Or(a.printEither(object, line), c.Args.missing(changed.Count+changed.Skipped), skipped)
+		return c.report(a, changed, explainSkipped)
 	})
+}
+
+// report prints the result of a retry. skips returns the end of its line, which counts the skipped dead letters.
+func (c *deadRetryCmd) report(a *app, changed adminapi.Changed, skips func(*app, adminapi.Changed) string) error {
+	f := facts{object: map[string]any{"count": changed.Count}}
+	addIfSet(&f, "skipped", changed.Skipped)
+	addIfSet(&f, "skipped_broken", changed.SkippedBroken)
+	addIfSet(&f, "skipped_superseded", changed.SkippedSuperseded)
+	addIfSet(&f, "delayed", changed.Delayed)
+	addIfSet(&f, "ready_at", changed.ReadyAt)
+	line := "returned " + counted(changed.Count, "dead letter") + " to " + display.Text(c.Args.Route)
+	if !a.json {
+		line += skips(a, changed)
+		c.noteDelayed(a, changed)
+	}
+	blocked := changed.Skipped - changed.SkippedSuperseded // a superseded one is skipped only if it was not named
+	var skipped error
+	if blocked > 0 && len(c.Args.IDs) > 0 {
+		skipped = fmt.Errorf("skipped %d of the dead letters that were named", blocked)
+	}
+	return cmp.Or(a.printEither(f.object, line), c.Args.missing(changed.Count+blocked), skipped)
+}
+
+// noteDelayed says which requeued jobs still wait for a chosen time (Q-183).
+func (c *deadRetryCmd) noteDelayed(a *app, changed adminapi.Changed) {
+	if changed.Delayed == 0 {
+		return
+	}
+	at, id := timeAndDistance(firstDue(changed), time.Now()), "ID"
+	if len(c.Args.IDs) == 1 && changed.Count == 1 {
+		id = fmt.Sprint(c.Args.IDs[0])
+	}
+	if changed.Delayed == 1 {
+		a.note(`1 job still waits for the time that was chosen for it, %s; "fitz queue run-now %s %s" ends that wait`,
+			at, c.Args.Route, id)
+		return
+	}
+	a.note(`%d jobs still wait for the times that were chosen for them, the first until %s; "fitz queue run-now %s ID" ends one's wait`,
+		changed.Delayed, at, c.Args.Route)
+}
+
+// countSkipped is explainSkipped for a client, which gets the cause only as an error message.
+func countSkipped(_ *app, changed adminapi.Changed) string {
+	if changed.Skipped == 0 {
+		return ""
+	}
+	return fmt.Sprint(", and skipped ", changed.Skipped)
 }
 
 // explainSkipped notes how to retry skipped dead letters, and returns the end of the line that counts them by cause.
 func explainSkipped(a *app, changed adminapi.Changed) (counts string) {
-	if taken := changed.Skipped - changed.SkippedBroken; taken > 0 {
+	if taken := changed.Skipped - changed.SkippedBroken - changed.SkippedSuperseded; taken > 0 {
 		counts += fmt.Sprintf(", and skipped %d whose unique key an unfinished job has", taken)
-		a.note(`to retry a skipped dead letter, first remove the other job with "fitz queue cancel --unique"`)
+		a.note(`a dead letter needs no retry if the unfinished job with its unique key does its work; ` +
+			`only to run the dead letter instead, remove that job with "fitz queue cancel --unique" and retry`)
 	}
 	if changed.SkippedBroken > 0 {
 		counts += fmt.Sprintf(", and skipped %d whose step is still broken", changed.SkippedBroken)
 		a.note("to resume a job with a broken step, retry the job that its reason names; if that was cancelled, drop this one")
+	}
+	if changed.SkippedSuperseded > 0 {
+		counts += fmt.Sprintf(", and skipped %d superseded", changed.SkippedSuperseded)
+		a.note(`superseded means that %s; to run such a dead letter anyway, retry it by its ID, which "fitz queue dead ls" shows`,
+			supersededMeans)
 	}
 	return counts
 }
@@ -240,12 +325,21 @@ type deadDropCmd struct {
 }
 
 // Help is the long help text.
-func (*deadDropCmd) Help() string { return "With ids it needs no --yes. " + deadHelp }
+func (*deadDropCmd) Help() string { return "With ids it needs no --yes. " + deadChangeHelp }
 
 // Run removes dead letters.
 func (c *deadDropCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Args.Route); err != nil {
 		return err
+	}
+	if c.Args.usesSession(a) {
+		return a.change(a.removing(func(ctx context.Context, client *fitz.Client) error {
+			changed, err := c.Args.changeEach(a, func(id uint64) error { return client.Queue().DropDead(ctx, c.Args.Route, id, nil) })
+			if err != nil {
+				return err
+			}
+			return cmp.Or(a.showRemoval(true, changed.Count, "dead letter", c.Args.Route), c.Args.missing(changed.Count))
+		}))
 	}
 	remove := c.Confirm.Yes || len(c.Args.IDs) > 0
 	return c.Args.Admin.run(a, func(ctx context.Context, k *asker) (err error) {

@@ -28,6 +28,8 @@ type jobArgs struct {
 
 const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is known
 for its own or its queue's --keep-finished, and while it is among the family's latest endings. --raw prints only the result.
+A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
+` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
 The command needs await or write permission on the queue, and shows steps only with consume permission.`
 
@@ -42,6 +44,11 @@ func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r f
 	f := facts{object: map[string]any{"route": j.Route}}
 	f.add("id", strconv.FormatUint(j.ID, 10))
 	f.add("state", r.State)
+	f.addJobWaits(r.Waits)
+	if r.Superseded {
+		f.object["superseded"] = true
+		f.line("superseded", supersededMeans+", so only a retry by ID requeues this one")
+	}
 	if r.State != fitz.QueueJobStateUnknown {
 		f.add("attempts", r.Attempts)
 	}
@@ -90,7 +97,7 @@ func (j *jobArgs) unknown(a *app) error {
 type queueGetCmd struct {
 	Route  string   `arg:"" help:"queue://realm/area/resource"`
 	ID     *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
-	Unique bytesArg `placeholder:"KEY" help:"Instead of an ID: the newest unfinished job with this unique key, or else the newest dead letter with it."`
+	Unique bytesArg `placeholder:"KEY" help:"Instead of an ID: the newest unfinished job with this unique key, or else the newest dead letter with it that is not superseded."`
 	Output output   `embed:""`
 }
 
@@ -129,7 +136,8 @@ func (c *queueGetCmd) getUnique(ctx context.Context, a *app, queue *fitz.QueueCl
 		job := jobArgs{c.Route, r.ID, c.Output}
 		return job.show(ctx, a, queue, r)
 	}
-	a.note("no unfinished job or dead letter has the unique key %q; a finished job is known only by its ID", key)
+	a.note("no unfinished job or dead letter has the unique key %q; a finished job, and a dead letter that is older than "+
+		"a completed job with the key, are known only by their IDs", key)
 	return cmp.Or(a.done(map[string]any{"route": c.Route, "state": r.State, "unique": key}), ended(exitFailure))
 }
 

@@ -29,6 +29,8 @@ standard error, so that a script can read the rest of a line as the body. --long
 --json adds times and headers.
 
 A blocked message waits for another with its group or unique key, or for a step. Nothing is reserved or removed.
+A dead letter is superseded if ` + supersededMeans + `. Standard error says so, also with
+--long, and --json marks each.
 The command needs write permission on the queue.`
 }
 
@@ -73,6 +75,9 @@ func noteGroupAndError(a *app, m fitz.QueueMessageInfo) {
 	if m.LastError != "" {
 		details = append(details, fmt.Sprintf("last error %q", m.LastError))
 	}
+	if m.Superseded {
+		details = append(details, "superseded ("+supersededMeans+")")
+	}
 	if len(details) > 0 {
 		fmt.Fprintf(a.stderr, "  job %d: %s\n", m.ID, strings.Join(details, ", "))
 	}
@@ -80,10 +85,18 @@ func noteGroupAndError(a *app, m fitz.QueueMessageInfo) {
 
 func (c *peekCmd) printTable(a *app, messages iter.Seq2[fitz.QueueMessageInfo, error]) error {
 	t := a.table("ID", "STATE", "ATTEMPTS", "PRIORITY", "GROUP", "UNIQUE", "LAST ERROR")
-	return t.end(upTo(c.Count, messages, func(m fitz.QueueMessageInfo) error {
+	superseded := supersededIDs{}
+	err := t.end(upTo(c.Count, messages, func(m fitz.QueueMessageInfo) error {
+		if m.Superseded {
+			superseded[c.Route] = append(superseded[c.Route], fmt.Sprint(m.ID))
+		}
 		return t.add(infoObject(c.Route, m), m.ID, m.State, m.Attempts, orZero(m.Priority),
 			cmp.Or(m.Group, "-"), cmp.Or(m.Unique, "-"), cmp.Or(m.LastError, "-"))
 	}))
+	if err == nil {
+		superseded.note(a)
+	}
+	return err
 }
 
 // stateBlocked is no state of PEEK, which reports a blocked message as delayed without a time
@@ -121,6 +134,9 @@ func infoObject(route string, m fitz.QueueMessageInfo) map[string]any {
 	}
 	if m.LastError != "" {
 		object["last_error"] = m.LastError
+	}
+	if m.Superseded {
+		object["superseded"] = true
 	}
 	return object
 }

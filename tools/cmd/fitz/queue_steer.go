@@ -39,16 +39,6 @@ func (j waitingJob) change(a *app, request func(context.Context, *fitz.QueueClie
 	return a.changeQueue(messageObject(j.Route, j.ID), request)
 }
 
-func (j waitingJob) reschedule(a *app, o *fitz.QueueRescheduleOptions) error {
-	return j.change(a, func(ctx context.Context, queue *fitz.QueueClient) error {
-		err := queue.Reschedule(ctx, j.Route, j.ID, o)
-		if err == nil {
-			a.notePauses(ctx, queue, j.Route)
-		}
-		return err
-	})
-}
-
 type runNowCmd struct {
 	Route   string   `arg:"" help:"queue://realm/area/resource"`
 	ID      *uint64  `arg:"" optional:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
@@ -59,8 +49,11 @@ type runNowCmd struct {
 
 // Help is the long help text.
 func (*runNowCmd) Help() string {
-	return `A job keeps its attempts, and still waits for its group, a pause and the queue's limits. For dead letters use
-"fitz queue dead retry". ` + waitingHelp
+	return `A job keeps its attempts, and still waits for its group, a pause and the queue's limits. With an ID, standard error
+says what the job still waits for, and --json has that as "waits". With --all it names the queue's pauses and limits, if you have read
+permission. For dead letters use "fitz queue dead retry".
+
+` + waitingHelp
 }
 
 // Run makes jobs due.
@@ -77,7 +70,13 @@ func (c *runNowCmd) Run(a *app) error {
 		return err
 	}
 	if !c.All {
-		return waitingJob{c.Route, *c.ID}.reschedule(a, &fitz.QueueRescheduleOptions{EndWait: c.EndWait})
+		return a.change(func(ctx context.Context, client *fitz.Client) error {
+			if err := client.Queue().Reschedule(ctx, c.Route, *c.ID, &fitz.QueueRescheduleOptions{EndWait: c.EndWait}); err != nil {
+				return err
+			}
+			waits := a.noteJobWaits(ctx, client.Queue(), waitingJob{c.Route, *c.ID})
+			return a.done(withWaits(messageObject(c.Route, *c.ID), waits))
+		})
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
 		count, err := client.Queue().RetryNow(ctx, c.Route, &fitz.QueueRetryNowOptions{Group: group})
@@ -85,6 +84,7 @@ func (c *runNowCmd) Run(a *app) error {
 			return err
 		}
 		a.notePauses(ctx, client.Queue(), c.Route)
+		a.noteLimits(ctx, client.Queue(), c.Route)
 		object := groupObject(c.Route, group)
 		object["count"] = count
 		return a.printEither(object, "ended the backoff of "+counted(count, "job")+" in "+display.Text(c.Route))
@@ -116,7 +116,13 @@ func (c *rescheduleCmd) Run(a *app) (err error) {
 	if err != nil {
 		return err
 	}
-	return c.Job.reschedule(a, &o)
+	return c.Job.change(a, func(ctx context.Context, queue *fitz.QueueClient) error {
+		err := queue.Reschedule(ctx, c.Job.Route, c.Job.ID, &o)
+		if err == nil {
+			a.notePauses(ctx, queue, c.Job.Route)
+		}
+		return err
+	})
 }
 
 type setPriorityCmd struct {
@@ -144,8 +150,10 @@ type deadLetterCmd struct {
 
 // Help is the long help text.
 func (*deadLetterCmd) Help() string {
-	return `Unlike a cancelled job, it can be brought back with "fitz queue dead retry". Its group continues, unless the queue
-has --hold-on-dead. ` + waitingHelp
+	return `Unlike a cancelled job, it can be brought back with "fitz queue dead retry", and then waits for the rest of a delay that its
+send or a reschedule chose. Its group continues, unless the queue has --hold-on-dead.
+
+` + waitingHelp
 }
 
 // Run makes a job a dead letter.

@@ -138,8 +138,8 @@ func TestGroupsAndQueuesPauseForATime(t *testing.T) {
 	s.steps(
 		step{line: onQueue("pause --group g")},
 		step{line: onQueue("send a --group g")},
+		step{line: onQueue("groups"), out: "GROUP  PAUSED UNTIL  DEAD LETTER\ng      resumed       -\n\nLARGEST GROUP  WAITING\ng              1\n"},
 		step{line: onQueue("send b --group h")},
-		step{line: onQueue("groups"), out: "GROUP  PAUSED UNTIL  DEAD LETTER\ng      resumed       -\n"},
 		step{line: onQueue("pause --for 1h")},
 		step{line: onQueue("pause --group g --until " + inAnHour())},
 	)
@@ -162,8 +162,8 @@ func TestDeadLetterHoldsItsGroupAndIsAnEnding(t *testing.T) {
 		step{line: onQueue("configure " + policy)},
 		step{line: onQueue("send --lines --group g"), input: "a\nb\nc\n"},
 		step{line: onQueue("dead-letter 1 --reason parked")},
-		step{line: onQueue("groups"), out: "GROUP  PAUSED UNTIL  DEAD LETTER\ng      -             1\n"},
-		step{line: onQueue("run-now 2"), message: "still has 1 group behind a dead letter"},
+		step{line: onQueue("groups"), out: "GROUP  PAUSED UNTIL  DEAD LETTER\ng      -             1\n\nLARGEST GROUP  WAITING\ng              2\n"},
+		step{line: onQueue("run-now 2"), message: "the dead letter that holds its group (job 1)"},
 		step{line: onQueue("resume --group g"), message: "still has 1 group behind a dead letter"},
 	)
 	s.prints(onQueue("info"), policy+"\n", "dead held groups  1\n")
@@ -206,7 +206,7 @@ func TestResumeAndRunNowSayWhenJobsStayPaused(t *testing.T) {
 		step{line: onQueue("send a --group acme")},
 		step{line: onQueue("pause --group acme")},
 		step{line: onQueue("resume --group acne"), message: `the group "acne" of queue://r/a/k was not paused`},
-		step{line: onQueue("run-now 1"), message: "still has 1 paused group"},
+		step{line: onQueue("run-now 1"), message: "job 1 is still waiting for the end of its group's pause"},
 		step{line: onQueue("pause")},
 		step{line: onQueue("resume --group acme"), message: "queue://r/a/k is still paused"},
 		step{line: onQueue("run-now --all"), out: none, message: "queue://r/a/k is still paused"},
