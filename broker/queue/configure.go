@@ -80,7 +80,7 @@ func changedPolicy(p rows.Policy, req *wire.QueueConfigureRequest, wall time.Tim
 		p.RatePeriod, p.Burst = 0, 0
 	}
 	if req.HasGroupRate && req.GroupRate == 0 {
-		p.GroupRatePeriod = 0
+		p.GroupRatePeriod, p.GroupBurst = 0, 0
 	}
 	p.FromQueueConfigureRequest(req)
 	p.ToQueueStoredPolicy(&p.Stored)

@@ -58,20 +58,35 @@ func (m *steerModel) take() {
 		r.Result(&reply)
 	}
 	for _, d := range reply.Deliveries {
-		m.count("", m.rates.Rate, d)
+		m.count("", m.rates.Rate, 0, d)
 		if d.HasGroup {
-			m.count(d.Group, m.rates.GroupRate, d)
+			m.count(d.Group, m.rates.GroupRate, m.rates.GroupBurst, d)
 		}
 	}
 	m.running = append(m.running, reply.Deliveries...)
 }
 
-func (m *steerModel) count(scope string, rate uint32, d delivery) {
+func (m *steerModel) count(scope string, rate, burst uint32, d delivery) {
 	now := m.Clock.Wall()
 	m.check(!now.Before(m.operator[scope]) && !now.Before(m.handlers[scope]), "a job is delivered during a pause")
+	if burst > 0 {
+		m.countInBurst(scope, rate, burst, d)
+		return
+	}
 	recent := slices.DeleteFunc(m.started[scope], func(s countedStart) bool { return now.Sub(s.at) >= m.period })
 	m.check(rate == 0 || len(recent) < int(rate), fmt.Sprintf("the rate of %q is exceeded at %v: %v", scope, now, recent))
 	m.started[scope] = append(recent, countedStart{d.Token, now})
+}
+
+// countInBurst checks every span of time that ends with a delivery.
+func (m *steerModel) countInBurst(scope string, rate, burst uint32, d delivery) {
+	const lateness = 25 * time.Millisecond
+	now := m.Clock.Wall()
+	m.started[scope] = append(m.started[scope], countedStart{d.Token, now})
+	for i, first := range m.started[scope] {
+		allowed := int(burst) + int((now.Sub(first.at)+lateness)*time.Duration(rate)/m.period)
+		m.check(len(m.started[scope])-i <= allowed, fmt.Sprintf("the burst of %q is exceeded at %v: %v", scope, now, m.started[scope][i:]))
+	}
 }
 
 func (m *steerModel) finish() {
@@ -185,6 +200,7 @@ func (m *steerModel) drain(emptyBytes int64) {
 		m.running = nil
 	}
 	m.holds()
+	m.Advance(time.Duration(m.rates.GroupBurst) * m.period)
 	equal(m.t, m.throttleRows(), 0)
 	equal(m.t, m.indexUse(), emptyBytes)
 }
@@ -212,6 +228,10 @@ func TestSteeringModel(t *testing.T) {
 			if c.IntN(5) == 0 {
 				m.rates.GroupRate, m.rates.GroupRatePeriod = 0, 0
 			}
+			if m.rates.GroupRate > 0 && seed%2 == 1 {
+				m.rates.GroupBurst, m.rates.HasGroupBurst = oneOf[uint32](c, 1, 2, 3), true
+			}
+			m.rates.GroupMaxWaiting, m.rates.HasGroupMaxWaiting = uint32(seed%3*4), true
 			m.rates.GroupConcurrency, m.rates.HasGroupConcurrency = oneOf[uint32](c, 1, 3), true
 			m.begin()
 			m.producer.configure(m.rates)

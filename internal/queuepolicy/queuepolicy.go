@@ -22,6 +22,10 @@ func Check(p *fieldset.PolicySettings) error {
 		return errors.New("longest_backoff must be at least first_backoff")
 	case p.GroupRate == 0 && p.GroupRatePeriod > 0:
 		return errors.New("group_rate_period needs a group_rate")
+	case p.GroupRate == 0 && p.GroupBurst > 0:
+		return errors.New("group_burst needs a group_rate")
+	case float64(p.GroupBurst)*float64(p.GroupRatePeriod) > float64(p.GroupRate)*longestFillMs:
+		return errors.New("group_burst must be at most what group_rate allows in a million hours")
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (q *Queue) storesTokens(ofGroups bool) bool {
 func (l *limiter) storesTokens() bool { return l.queue.storesTokens(l.group != "") }
 
 func groupRate(p *rows.Policy) throttle.Rate {
-	return throttle.Rate{Count: p.GroupRate, PeriodMs: p.GroupRatePeriod}
+	return throttle.Rate{Count: p.GroupRate, Burst: p.GroupBurst, PeriodMs: p.GroupRatePeriod}
 }
 
 // bucket returns the tokens that the limiter remembers.
