@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"time"
@@ -140,37 +141,77 @@ func (a *app) notePauses(ctx context.Context, queue *fitz.QueueClient, queueRout
 }
 
 type groupsCmd struct {
-	Route string `arg:"" help:"queue://realm/area/resource"`
+	Route   string `arg:"" help:"queue://realm/area/resource"`
+	Largest int    `placeholder:"N" help:"List only the N groups with the most waiting jobs, from 1 to 1024."`
 }
 
 // Help is the long help text.
 func (*groupsCmd) Help() string {
-	return `"fitz queue resume --group" ends a pause, and "fitz queue dead retry" or "drop" the hold of a dead letter.
+	return `The groups that are paused or held by a dead letter come first. A second table has the ten groups with the most waiting
+jobs, which are those that are neither running nor dead. With --json, those are listed only with --largest.
+
+"fitz queue resume --group" ends a pause, and "fitz queue dead retry" or "drop" the hold of a dead letter.
 "fitz queue peek --group" lists the jobs of any group. The command needs read permission on the queue.`
 }
 
-// Run lists the stopped groups.
+// Run lists the stopped groups and the largest ones.
 func (c *groupsCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
+	if a.security.given["largest"] && (c.Largest < 1 || c.Largest > bounds.QueueBatchMax) {
+		return usage("--largest must be from 1 to %d, not %d", bounds.QueueBatchMax, c.Largest)
+	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		stopped, err := client.Queue().StoppedGroups(ctx, c.Route, nil)
-		if err != nil {
-			return err
-		}
-		t := a.table("GROUP", "PAUSED UNTIL", "DEAD LETTER")
-		for _, g := range stopped.Groups {
-			if err := c.addRow(t, g); err != nil {
+		if c.Largest == 0 {
+			if err := c.listStopped(ctx, a, client.Queue()); err != nil || a.json {
 				return err
 			}
 		}
-		err = t.end(nil)
-		if stopped.Truncated {
-			a.note(`more than these %d groups are stopped; "fitz queue info" counts them`, len(stopped.Groups))
-		}
-		return err
+		return c.listLargest(ctx, a, client.Queue())
 	})
+}
+
+func (c *groupsCmd) listStopped(ctx context.Context, a *app, queue *fitz.QueueClient) error {
+	stopped, err := queue.StoppedGroups(ctx, c.Route, nil)
+	if err != nil {
+		return err
+	}
+	t := a.table("GROUP", "PAUSED UNTIL", "DEAD LETTER")
+	for _, g := range stopped.Groups {
+		if err := c.addRow(t, g); err != nil {
+			return err
+		}
+	}
+	err = t.end(nil)
+	if stopped.Truncated {
+		a.note(`more than these %d groups are stopped; "fitz queue info" counts them`, len(stopped.Groups))
+	}
+	return err
+}
+
+// listLargest prints the largest groups. As the second table, they are left out if there are none or the broker is older.
+func (c *groupsCmd) listLargest(ctx context.Context, a *app, queue *fitz.QueueClient) error {
+	largest, err := queue.LargestGroups(ctx, c.Route, &fitz.QueueLargestGroupsOptions{Limit: uint32(c.Largest)})
+	second := c.Largest == 0
+	switch {
+	case second && (errors.Is(err, fitz.ErrConnUnsupported) || err == nil && len(largest.Groups) == 0):
+		return nil
+	case second && err == nil:
+		err = a.print("")
+	}
+	if err != nil {
+		return err
+	}
+	t := a.table("LARGEST GROUP", "WAITING")
+	for _, g := range largest.Groups {
+		object := groupObject(c.Route, g.Group)
+		object["waiting"] = g.Waiting
+		if err := t.add(object, g.Group, g.Waiting); err != nil {
+			return err
+		}
+	}
+	return t.end(nil)
 }
 
 func (c *groupsCmd) addRow(t *table, g fitz.QueueStoppedGroup) error {

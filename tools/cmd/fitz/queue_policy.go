@@ -49,6 +49,8 @@ type configureCmd struct {
 	Burst            int           `placeholder:"N" help:"With a rate, at most N deliveries at once after an idle time (0: those of 100 ms)."`
 	GroupConcurrency int           `name:"group-concurrency" placeholder:"N" help:"At most N jobs of one group run at once (0: one, which keeps their order)."`
 	GroupRate        *string       `name:"group-rate" placeholder:"N/DURATION" help:"At most N deliveries of each group in that time, such as 2/s or 1000/1d (0: no limit)."`
+	GroupBurst       int           `name:"group-burst" placeholder:"N" help:"With a group rate, at most N deliveries of each group at once after an idle time (0: those of 100 ms)."`
+	GroupMaxWaiting  int           `name:"group-max-waiting" placeholder:"N" help:"Reject a send that would leave one group with more than N waiting jobs (0: no limit)."`
 	HoldOnDead       bool          `name:"hold-on-dead" help:"A dead letter holds up its group until it is retried or dropped. --hold-on-dead=false ends that."`
 	Endings          *string       `placeholder:"STREAM" help:"Append a record to this stream for each job that is completed, is cancelled or becomes a dead letter (0: none). It needs write permission on the stream."`
 	MaxAttempts      uint32        `name:"max-attempts" placeholder:"N" help:"A job without a limit of its own becomes a dead letter after N failed attempts (0: queue_attempts_max)."`
@@ -60,7 +62,7 @@ type configureCmd struct {
 
 // Help is the long help text.
 func (*configureCmd) Help() string {
-	return `Only the given settings change. 0 resets a setting, and --rate 0 also resets --burst. "fitz queue info" shows them.
+	return `Only the given settings change. 0 resets a setting, and a rate of 0 also resets its burst. "fitz queue info" shows them.
 
 ` + policyHelp
 }
@@ -71,7 +73,7 @@ func (c *configureCmd) Run(a *app) error {
 		Paused: ifGiven(a, "paused", c.Paused), MaxAttempts: ifGiven(a, "max-attempts", c.MaxAttempts),
 		HoldOnDead: ifGiven(a, "hold-on-dead", c.HoldOnDead),
 	}
-	var errs [10]error
+	var errs [12]error
 	o.Concurrency, errs[0] = a.givenCount("concurrency", c.Concurrency, math.MaxUint32)
 	o.Rate, o.RatePeriod, errs[1] = parseRate("--rate", c.Rate)
 	o.Burst, errs[2] = a.givenCount("burst", c.Burst, bounds.QueueRateMax)
@@ -82,6 +84,8 @@ func (c *configureCmd) Run(a *app) error {
 	o.KeepDead, errs[7] = a.givenDuration("keep-dead", c.KeepDead, keepMax)
 	o.GroupRate, o.GroupRatePeriod, errs[8] = parseRate("--group-rate", c.GroupRate)
 	o.Endings, errs[9] = parseEndings(c.Endings)
+	o.GroupBurst, errs[10] = a.givenCount("group-burst", c.GroupBurst, bounds.QueueRateMax)
+	o.GroupMaxWaiting, errs[11] = a.givenCount("group-max-waiting", c.GroupMaxWaiting, math.MaxUint32)
 	if err := cmp.Or(errs[:]...); err != nil {
 		return err
 	}
@@ -204,6 +208,7 @@ func policyObject(info fitz.QueueInfo) adminapi.QueuePolicy {
 		LongestBackoffMs: ms(p.LongestBackoff), KeepFinishedMs: ms(p.KeepFinished), KeepDeadMs: ms(p.KeepDead),
 		GroupRate: orZero(info.GroupRate), GroupRatePeriodMs: ms(orZero(info.GroupRatePeriod)),
 		HoldOnDead: orZero(info.HoldOnDead), Endings: orZero(info.Endings),
+		GroupBurst: orZero(info.GroupBurst), GroupMaxWaiting: orZero(info.GroupMaxWaiting),
 	}
 }
 
@@ -228,6 +233,8 @@ func policyFlags(info fitz.QueueInfo) string {
 	add(p.KeepDead > 0, "--keep-dead=", span(p.KeepDead))
 	groupRate, groupPeriod := orZero(info.GroupRate), cmp.Or(orZero(info.GroupRatePeriod), time.Second)
 	add(groupRate > 0, "--group-rate=", fmt.Sprint(groupRate, "/", span(groupPeriod)))
+	add(orZero(info.GroupBurst) > 0, "--group-burst=", orZero(info.GroupBurst))
+	add(orZero(info.GroupMaxWaiting) > 0, "--group-max-waiting=", orZero(info.GroupMaxWaiting))
 	add(orZero(info.HoldOnDead), "--hold-on-dead", "")
 	add(orZero(info.Endings) != "", "--endings=", orZero(info.Endings))
 	return strings.Join(flags, " ")
