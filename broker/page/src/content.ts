@@ -36,6 +36,8 @@ export interface Content<T> {
   /** Returns the parameters of a page that begins with the item. */
   readonly at: (item: T) => Query;
   readonly selection?: Selection;
+  /** A member that changes too often to redraw the details for, which would move the focus. See `refreshDetail`. */
+  readonly volatile?: string;
 }
 
 /** The rows of a view. */
@@ -101,6 +103,9 @@ export abstract class ContentView<T> extends View {
   }
 
   protected abstract describe(item: T): Detail;
+
+  /** Updates the details in place, when at most the volatile member has changed. */
+  protected refreshDetail(_item: T): void {}
 
   /** Shows what needs no admin token, and returns further parameters of the listing. */
   protected async prepare(_family: string, _signal: AbortSignal): Promise<Query> {
@@ -193,9 +198,9 @@ export abstract class ContentView<T> extends View {
   }
 
   async #choose({ key, item }: Entry<T>): Promise<void> {
-    const json = JSON.stringify(item);
+    const json = JSON.stringify(item, (name, value) => (name === this.#content.volatile ? undefined : value));
     this.#table.selected = this.#chosen = key;
-    if (json === this.#drawn) return;
+    if (json === this.#drawn) return this.refreshDetail(item);
     if (this.#last !== undefined && this.#content.key(this.#last) !== key) this.#last = undefined;
     this.#drawn = json;
     const signal = this.#signal;

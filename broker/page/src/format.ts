@@ -12,8 +12,8 @@ export function count(n: number): string {
 }
 
 /** Returns a number with a noun. */
-export function counted(n: number, noun: string): string {
-  return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
+export function counted(n: number, noun: string, plural = `${noun}s`): string {
+  return `${count(n)} ${n === 1 ? noun : plural}`;
 }
 
 /** Returns a short time in the unit that suits it. */

@@ -3251,8 +3251,8 @@ var Engine = class {
     } catch (error) {
       transport.close();
       if (codeOf(error) !== "conn.lost") throw error;
-      const causes = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, or a broker older than this SDK";
-      throw failure("conn.refused", `${causes}: ${error.text}`, error);
+      const causes2 = "a listener with TLS, no broker behind a proxy, another service at this port, a frozen family, or a broker older than this SDK";
+      throw failure("conn.refused", `${causes2}: ${error.text}`, error);
     }
   }
   /** Asks the source for a token for the open session, within the connect timeout. */
@@ -6399,16 +6399,16 @@ var Link = class {
   async session(signal) {
     const { engine } = this;
     const { clock } = engine;
-    const until2 = clock.now() + engine.limits.requestTimeoutMs;
+    const until3 = clock.now() + engine.limits.requestTimeoutMs;
     let cause;
     for (let attempt = 0; ; attempt++) {
       signal.throwIfAborted();
       if (this.#live !== void 0) return this.#live;
       if (attempt > 1) await sleep(clock, engine.delay(retryBackoff, attempt - 2), signal);
-      if (clock.now() >= until2) throw stalled(cause);
+      if (clock.now() >= until3) throw stalled(cause);
       try {
         if (this.#live === void 0) this.#dialing ??= this.#dial();
-        if (this.#dialing !== void 0) await atMost(clock, until2 - clock.now(), this.#dialing, signal);
+        if (this.#dialing !== void 0) await atMost(clock, until3 - clock.now(), this.#dialing, signal);
       } catch (error) {
         if (signal.aborted || codeOf(error) !== "conn.refused") throw error;
         cause = error;
@@ -6541,7 +6541,7 @@ var Flow = class {
     const { link: link2, signal, slots } = this.#transfer;
     const { engine } = link2;
     const { clock, limits: limits2 } = engine;
-    const until2 = clock.now() + limits2.requestTimeoutMs;
+    const until3 = clock.now() + limits2.requestTimeoutMs;
     for (let attempt = 0; ; attempt++) {
       const oldest2 = this.#sent[0];
       if (oldest2.result === void 0) {
@@ -6559,7 +6559,7 @@ var Flow = class {
       const error = isUnsent(result.error) ? this.#session.over : result.error;
       if (this.#pipe) throw error;
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
-      if (clock.now() >= until2) throw stalled(error);
+      if (clock.now() >= until3) throw stalled(error);
       if (attempt > 0) await sleep(clock, engine.delay(retryBackoff, attempt - 1), signal);
       this.#session = await link2.session(signal);
       for (const { request: request2 } of this.#sent.splice(0)) this.send(request2);
@@ -6691,7 +6691,7 @@ var Content = class {
 async function create(transfer, pipe) {
   const { link: link2, route, signal } = transfer;
   const { engine } = link2;
-  const until2 = engine.clock.now() + engine.limits.requestTimeoutMs;
+  const until3 = engine.clock.now() + engine.limits.requestTimeoutMs;
   const more = { ...atOnce, arrived: whenLate(attachmentCreate, ({ id }) => link2.drop(id)) };
   for (let attempt = 0; ; attempt++) {
     const session = await link2.session(signal);
@@ -6701,7 +6701,7 @@ async function create(transfer, pipe) {
     } catch (error) {
       signal.throwIfAborted();
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
-      if (engine.clock.now() >= until2) throw stalled(error);
+      if (engine.clock.now() >= until3) throw stalled(error);
     }
     await sleep(engine.clock, engine.delay(contentionBackoff, attempt), signal);
   }
@@ -6987,8 +6987,8 @@ var numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 function count(n) {
   return numbers.format(n);
 }
-function counted(n, noun) {
-  return `${count(n)} ${noun}${n === 1 ? "" : "s"}`;
+function counted(n, noun, plural = `${noun}s`) {
+  return `${count(n)} ${n === 1 ? noun : plural}`;
 }
 function latency(seconds) {
   if (seconds >= 1) return `${count(seconds)} s`;
@@ -7132,6 +7132,7 @@ var queueFlowPath = "/v1/queues/flow";
 var queueFlowRetryPath = "/v1/queues/flow/retry";
 var queueFreeSlotsPath = "/v1/queues/free";
 var queueGroupsPath = "/v1/queues/groups";
+var queueLargestGroupsPath = "/v1/queues/groups/largest";
 var queueStoppedGroupsPath = "/v1/queues/groups/stopped";
 var queueJobPath = "/v1/queues/job";
 var queueMessagesPath = "/v1/queues/messages";
@@ -8771,6 +8772,9 @@ var ContentView = class extends View {
     find2("[name=unlock]", this.panel).addEventListener("click", () => connection2.unlock());
     find2(".heading .copy", this.panel).addEventListener("click", () => void copy2(this.get("route")));
   }
+  /** Updates the details in place, when at most the volatile member has changed. */
+  refreshDetail(_item) {
+  }
   /** Shows what needs no admin token, and returns further parameters of the listing. */
   async prepare(_family, _signal) {
     return {};
@@ -8853,9 +8857,9 @@ var ContentView = class extends View {
     this.#inspector.replaceChildren(...drawDetail({ ...this.describe(last), badge: void 0, ...detail, actions }));
   }
   async #choose({ key: key2, item }) {
-    const json = JSON.stringify(item);
+    const json = JSON.stringify(item, (name, value) => name === this.#content.volatile ? void 0 : value);
     this.#table.selected = this.#chosen = key2;
-    if (json === this.#drawn) return;
+    if (json === this.#drawn) return this.refreshDetail(item);
     if (this.#last !== void 0 && this.#content.key(this.#last) !== key2) this.#last = void 0;
     this.#drawn = json;
     const signal = this.#signal;
@@ -8906,16 +8910,51 @@ function confirm2({ title, text, verb, destroys, field }) {
   });
 }
 
+// src/views/states.ts
+var tones2 = {
+  unknown: "plain",
+  ready: "plain",
+  delayed: "plain",
+  blocked: "wait",
+  suspended: "plain",
+  running: "busy",
+  dead: "bad",
+  superseded: "plain",
+  completed: "good",
+  cancelled: "plain"
+};
+function stateWord(state) {
+  return state === "reserved" ? "running" : state;
+}
+function stateBadge(state) {
+  return badge(tones2[stateWord(state)], stateWord(state));
+}
+var supersededMeans = "A newer job with its unique key has completed, so its work is probably done.";
+function jobBadge(job) {
+  const { state, awaited_step, superseded } = job;
+  if (superseded)
+    return Object.assign(badge(tones2.superseded, "superseded"), { title: `A dead letter. ${supersededMeans}` });
+  return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
+}
+
 // src/views/changes.ts
-function phrase(words, subject) {
-  return words.replace("%", () => subject);
+function phrase(words2, subject) {
+  return words2.replace("%", () => subject);
 }
 var retry = {
   path: deadRetryPath,
   verb: "Retry %",
   done: "Retried %",
-  effect: "A retried job is ready at once, with its attempts reset.",
+  effect: "A retried job has its attempts reset. It is ready at once, unless it was sent or rescheduled for a later time.",
   destroys: false
+};
+var retryMany = {
+  ...retry,
+  effect: `${retry.effect} A dead letter is skipped if it is superseded: a newer job with its unique key has completed.`
+};
+var retrySuperseded = {
+  ...retry,
+  effect: `This dead letter is superseded. ${supersededMeans} A retry may do that work twice. ${retry.effect}`
 };
 var drop = {
   path: deadDropPath,
@@ -8988,14 +9027,30 @@ function request(change, query) {
   return plain ? [queueConfigurePath, { paused: String(change === pause2) }] : [change.path, query];
 }
 function report(change, subject, answer) {
-  const { count: changed2, skipped = 0, skipped_broken: broken = 0, freed = 0 } = answer;
+  const { count: changed2, freed = 0 } = answer;
   if (change.uncounted) return `${phrase(change.done, subject)}.`;
   const made = `${phrase(change.done, counted(changed2, change === free ? "slot" : "job"))}.`;
   if (freed > 0) return `${changed2 > 0 ? `${made} ` : ""}Freed ${counted(freed, "slot")}.`;
-  const taken = skipped > broken ? ` Skipped ${count(skipped - broken)} whose unique key an unfinished job has.` : "";
-  if (broken > 0) return `${made}${taken} Skipped ${count(broken)} whose step is still broken: retry the flow instead.`;
-  if (taken) return made + taken;
-  return changed2 > 0 ? made : "Nothing was changed: no job qualified.";
+  const notes = remarks(answer);
+  return changed2 > 0 || notes.length > 0 ? [made, ...notes].join(" ") : "Nothing was changed: no job qualified.";
+}
+function remarks(answer) {
+  const { skipped = 0, skipped_broken: broken = 0, skipped_superseded: superseded = 0, delayed = 0, ready_at } = answer;
+  const taken = skipped - broken - superseded;
+  const found = [];
+  if (delayed > 0) {
+    const until3 = ready_at ? `${delayed > 1 ? ", the first" : ""} until ${moment(ready_at)}` : "";
+    found.push(`${counted(delayed, "job is", "jobs are")} still delayed${until3}. "Run job now" ends a delay.`);
+  }
+  if (taken > 0) found.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
+  if (broken > 0) found.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
+  if (superseded > 0) {
+    found.push(
+      `Skipped ${count(superseded)} superseded by a newer, completed job with the same unique key.`,
+      'To run one anyway, open it and choose "Retry job".'
+    );
+  }
+  return found;
 }
 
 // src/views/flow_parts.ts
@@ -9204,28 +9259,6 @@ var FlowSection = class {
     );
   }
 };
-
-// src/views/states.ts
-var tones2 = {
-  unknown: "plain",
-  ready: "plain",
-  delayed: "plain",
-  blocked: "wait",
-  suspended: "plain",
-  running: "busy",
-  dead: "bad",
-  completed: "good",
-  cancelled: "plain"
-};
-function stateWord(state) {
-  return state === "reserved" ? "running" : state;
-}
-function stateBadge(state) {
-  return badge(tones2[stateWord(state)], stateWord(state));
-}
-function jobBadge({ state, awaited_step }) {
-  return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
-}
 
 // src/views/finished.ts
 function byId(a, b) {
@@ -9637,9 +9670,11 @@ var settings = {
   group_concurrency: ["Group concurrency", "1"],
   rate: ["Rate", "no limit"],
   rate_period_ms: ["Rate period", "1s"],
+  burst: ["Burst", "automatic"],
   group_rate: ["Group rate", "no limit"],
   group_rate_period_ms: ["Group rate period", "1s"],
-  burst: ["Burst", "automatic"],
+  group_burst: ["Group burst", "none"],
+  group_max_waiting: ["Waiting jobs per group", "no limit"],
   max_attempts: ["Attempts", "default"],
   first_backoff_ms: ["First backoff", "default"],
   longest_backoff_ms: ["Longest backoff", "default"],
@@ -9734,8 +9769,8 @@ function suspension(suspended) {
   const text = `Waiting in their flows: ${parts.join(", ")}. They are listed under Blocked.`;
   return { tone: "busy", label: `${count(countSuspended(suspended))} suspended`, text };
 }
-function pauseEnd(until2) {
-  return until2 ? `until ${moment(until2)} (${relative(Date.parse(until2))})` : "until it is resumed";
+function pauseEnd(until3) {
+  return until3 ? `until ${moment(until3)} (${relative(Date.parse(until3))})` : "until it is resumed";
 }
 function groupHolds(queue2) {
   const { dead_held_groups: held, paused_groups: paused, rate_limited_groups: limited, policy = {} } = queue2;
@@ -9798,11 +9833,13 @@ function holds(queue2) {
 // src/views/control.ts
 var groupsShown = 5;
 var stoppedShown = 100;
+var largestShown = 5;
 var ControlCard = class {
   #card;
   #holds;
   #groups;
   #stopped;
+  #largest;
   #verdict;
   #drawnGroups = "";
   #drawnStopped = "";
@@ -9811,6 +9848,7 @@ var ControlCard = class {
     this.#holds = find2(".holds-up", this.#card);
     this.#groups = find2(".held-groups", this.#card);
     this.#stopped = find2(".stopped-groups", this.#card);
+    this.#largest = find2(".largest-groups", this.#card);
     this.#verdict = find2(".verdict", panel);
     this.#verdict.addEventListener("click", () => this.#card.scrollIntoView({ block: "center" }));
   }
@@ -9824,7 +9862,25 @@ var ControlCard = class {
     const settings2 = policyText(queue2?.policy ?? {});
     this.#holds.replaceChildren(...items);
     setText(find2(".policy", this.#card), settings2);
-    this.#card.hidden = items.length === 0 && settings2 === "";
+    this.#hideIfEmpty();
+  }
+  #hideIfEmpty() {
+    this.#card.hidden = [this.#holds, this.#largest, find2(".policy", this.#card)].every(
+      (part) => !part.hasChildNodes()
+    );
+  }
+  /** Lists the groups with the most waiting jobs. A single job is not worth a mention, unless it fills its group. */
+  showLargest({ groups: groups2 }, limit = Infinity) {
+    const items = groups2.filter(({ waiting }) => waiting >= Math.min(2, limit)).map(({ group, waiting }) => {
+      const size2 = limit === Infinity ? count(waiting) : `${count(waiting)} of ${count(limit)}`;
+      const full = waiting >= limit ? [" ", badge("bad", "full")] : [];
+      return element("span", {}, element("code", {}, printable2(group)), ` ${size2}`, ...full);
+    });
+    redraw(
+      this.#largest,
+      ...items.flatMap((item, i) => [i === 0 ? "Groups with the most waiting jobs: " : " \xB7 ", item])
+    );
+    this.#hideIfEmpty();
   }
   /** Lists the groups that are paused or held by a dead letter, each with its way out. */
   showStopped({ groups: groups2, truncated }, linkTo, resume2) {
@@ -9925,6 +9981,17 @@ var DeadSearch = class {
     return sentences.join(" ");
   }
 };
+async function supersededAmong(connection2, query, ids, signal) {
+  const [wanted2, found] = [new Set(ids), /* @__PURE__ */ new Set()];
+  for (let next2 = ids[0]; next2 !== void 0; ) {
+    const after = String(BigInt(next2) - 1n);
+    const page = await connection2.get(deadSearchPath, { ...query, after, max_bytes: "1" }, signal);
+    for (const { id, superseded } of page.messages) if (superseded && wanted2.has(id)) found.add(id);
+    const end = page.next;
+    next2 = end === void 0 ? void 0 : ids.find((id) => BigInt(id) > BigInt(end));
+  }
+  return found;
+}
 function sum2(pages, of) {
   return pages.reduce((total, page) => total + of(page), 0);
 }
@@ -9957,8 +10024,8 @@ var queues = {
   route: ({ route }) => route,
   columns: [
     {
-      name: "held-by",
-      title: "Held by",
+      name: "waiting-for",
+      title: "Waiting for",
       width: "7.4rem",
       value: (queue2) => holds(queue2)[0]?.label ?? "",
       draw: (_, queue2) => holds(queue2).slice(0, 1).map(({ tone, label }) => badge(tone, label))
@@ -9993,9 +10060,60 @@ var queues = {
   opens: ({ route, dead }, family) => link("jobs", { route, family, state: dead > 0 ? "dead" : "" })
 };
 
+// src/views/waits.ts
+var causes = /* @__PURE__ */ new Map([
+  ["delay", ["delayed", "the end of its delay"]],
+  ["backoff", ["backoff", "its next attempt after a failure"]],
+  ["room", ["room", "room for its next step, because a limit or a quota is reached"]],
+  ["step", ["a step", "a step of its flow"]],
+  ["dead_letter", ["dead letter %", "dead letter %, which holds its group until it is retried or dropped"]],
+  ["group", ["job %", "job %, which is ahead of it in its group"]],
+  ["unique_key", ["job %", "job %, which has its unique key and must finish first"]],
+  ["group_paused", ["its paused group", "the end of its group's pause"]],
+  ["group_rate", ["the group rate", "its group's rate limit"]],
+  ["failover", ["a failover", "handlers from before a failover or crash to stop"]],
+  ["paused", ["the paused queue", "the end of the queue's pause"]],
+  ["concurrency", ["a free slot", "a free slot, because the queue runs as many jobs as it may"]],
+  ["rate", ["the rate limit", "the queue's rate limit"]],
+  ["no_worker", ["a worker", "a worker, because the queue has none"]],
+  ["stranded", ["a newer worker", "a worker that can take its attachments"]],
+  ["backlog", ["a free worker", "a free worker, because all are busy"]]
+]);
+function words({ cause, held_by }, long) {
+  const known = causes.get(cause)?.[Number(long)];
+  const [, before = "", noun, after = ""] = /^(.*?)(dead letter|job) %(.*)$/.exec(known ?? "") ?? [];
+  if (noun) return held_by ? [before, `${noun} ${held_by}`, after] : [`${before}a ${noun}${after}`, "", ""];
+  const text = known ?? printable2(cause);
+  return held_by ? [`${text} (`, `job ${held_by}`, ")"] : [text, "", ""];
+}
+function until2({ not_before }) {
+  return not_before ? `, until ${moment(not_before)} (${relative(Date.parse(not_before))})` : "";
+}
+function waitsCell(waits, step) {
+  const brief = (wait2) => {
+    const what = wait2.cause === "step" && step ? printable2(step) : words(wait2, false).join("");
+    return wait2.not_before ? `${what} until ${instant(Date.parse(wait2.not_before))}` : what;
+  };
+  const timed = waits.filter(({ cause }) => cause === "delay" || cause === "backoff");
+  const others = waits.filter((wait2) => !timed.includes(wait2)).map(brief);
+  return [...timed.map(brief), ...others.length > 0 ? [`waits for ${others.join(", ")}`] : []].join(", ");
+}
+function waitsText(waits) {
+  return waits.map((wait2) => words(wait2, true).join("") + until2(wait2)).join("; and for ");
+}
+function waitLines(waits, linkTo) {
+  return waits.map((wait2) => {
+    const [before, job, after] = words(wait2, true);
+    const anchor = wait2.held_by ? element("a", { href: linkTo(wait2.held_by) }, job) : "";
+    return element("p", {}, before, anchor, after, until2(wait2));
+  });
+}
+
 // src/views/jobs.ts
-function activity({ state, awaited_step, progress }) {
-  return state === "blocked" && awaited_step ? `waits for ${awaited_step}` : progress;
+function activity({ state, awaited_step, waits, progress, last_error }) {
+  const step = state === "blocked" ? awaited_step : void 0;
+  const waiting = waitsCell(waits ?? (step ? [{ cause: "step" }] : []), step);
+  return [waiting || printable2(progress ?? ""), step || progress && !waiting ? "" : printable2(last_error)];
 }
 var jobs = (selection) => ({
   name: "jobs",
@@ -10009,19 +10127,20 @@ var jobs = (selection) => ({
   order: byId,
   at: ({ id }) => ({ after: String(BigInt(id) - 1n) }),
   selection,
+  volatile: "not_before",
   columns: [
     {
       name: "id",
       title: "ID",
-      width: "0.7fr",
+      width: "1fr",
       value: ({ key: key2 }) => `${key2} ${selection.has(key2)}`,
       draw: (_, { key: key2 }) => [...selection.box(key2, `Select job ${key2}`), element("span", { title: key2 }, key2)]
     },
     {
       name: "job-state",
       title: "State",
-      width: "5.8rem",
-      value: ({ item }) => `${item.state} ${item.awaited_step}`,
+      width: "6.2rem",
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded}`,
       draw: (_, { item }) => [jobBadge(item)]
     },
     { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -10037,10 +10156,20 @@ var jobs = (selection) => ({
     {
       name: "why",
       title: "Progress or error",
-      width: "1fr",
+      width: "2.4fr",
       minor: true,
-      value: ({ item }) => printable2(activity(item) ?? item.last_error),
-      draw: (text, { item }) => [element("span", { title: text, class: activity(item) ? "note" : "" }, text)]
+      value: ({ item }) => activity(item).filter(Boolean).join(": "),
+      draw: (text, { item }) => {
+        const [doing, error] = activity(item);
+        return [
+          element(
+            "span",
+            { title: text, class: error ? "" : "note" },
+            element("span", { class: "note" }, doing, doing && error && ": "),
+            error
+          )
+        ];
+      }
     }
   ]
 });
@@ -10058,6 +10187,7 @@ var JobsView = class extends ContentView {
   #causes = new Causes(find2(".causes", this.panel), (cause) => this.#chooseCause(cause));
   #selection;
   #flowSection = new FlowSection(this.connection, () => this.refresh());
+  #waits = element("div", { class: "job-waits" });
   #search = new DeadSearch(this.connection);
   #queue;
   #answeredAt = 0;
@@ -10088,9 +10218,9 @@ var JobsView = class extends ContentView {
       return this.#change(change, counted(keys3.length, "dead letter"), { ids: keys3.join() });
     };
     const clicks = {
-      retry: () => this.#change(retry, "all dead letters", { ids: "all" }),
+      retry: () => this.#change(retryMany, "all dead letters", { ids: "all" }),
       drop: () => this.#change(drop, "all dead letters", { ids: "all" }),
-      "retry-selected": () => selected(retry),
+      "retry-selected": () => selected(retryMany),
       "drop-selected": () => selected(drop),
       "run-all": () => this.#change(runAllNow, "all backed-off jobs", { ids: "all" }),
       "dead-all": () => this.#change(makeAllDead, "all backed-off jobs", { ids: "all" }),
@@ -10169,17 +10299,26 @@ var JobsView = class extends ContentView {
   }
   async #showGroups(family, signal) {
     const route = this.get("route");
-    const { blocked, paused_groups, dead_held_groups } = this.#queue ?? {};
+    const { ready, delayed, blocked, paused_groups, dead_held_groups, policy } = this.#queue ?? {};
     const open2 = await this.connection.lock(signal) === "open";
-    const list = (path, limit, any) => open2 && any ? this.connection.get(path, { family, route, limit: String(limit) }, signal) : { groups: [], truncated: false };
-    const [held, stopped] = await Promise.all([
+    const none = { groups: [], truncated: false };
+    const list = async (path, limit, any) => open2 && any ? this.connection.get(path, { family, route, limit: String(limit) }, signal) : none;
+    const [held, stopped, largest] = await Promise.all([
       list(queueGroupsPath, groupsShown, blocked),
-      list(queueStoppedGroupsPath, stoppedShown, paused_groups || dead_held_groups)
+      list(queueStoppedGroupsPath, stoppedShown, paused_groups || dead_held_groups),
+      list(queueLargestGroupsPath, largestShown, ready || delayed || blocked).catch((error) => {
+        if (error instanceof AdminError && error.code === "path.unknown") return none;
+        throw error;
+      })
     ]);
-    const linkTo = (id) => link("jobs", { route, family, after: String(BigInt(id) - 1n) });
+    const linkTo = (id) => this.#linkTo(id, family);
+    this.#control.showLargest(largest, policy?.group_max_waiting || void 0);
     const waiting = held.groups.filter(({ group }) => !stopped.groups.some((other) => other.group === group));
     this.#control.showGroups({ ...held, groups: waiting }, linkTo);
     this.#control.showStopped(stopped, linkTo, (group) => void this.#changeGroup(resume, group));
+  }
+  #linkTo(id, family = this.get("family")) {
+    return link("jobs", { route: this.get("route"), family, after: String(BigInt(id) - 1n) });
   }
   #showQueue(state) {
     const queue2 = this.#queue;
@@ -10205,6 +10344,9 @@ var JobsView = class extends ContentView {
     this.figure("Workers", count(consumers2), consumers2 === 0 && ready > 0 && queue2?.gate !== "paused");
     this.figure("Oldest waiting job", queue2 ? oldest(queue2) : "\u2013");
   }
+  refreshDetail({ waits = [] }) {
+    redraw(this.#waits, ...waitLines(waits, (id) => this.#linkTo(id)));
+  }
   describe(job) {
     const facts = [
       ["Sent", moment(job.sent_at)],
@@ -10213,7 +10355,13 @@ var JobsView = class extends ContentView {
       ...payloadFacts("Body", job)
     ];
     if (job.progress) facts.unshift(["Progress", job.progress]);
-    if (job.ready_at) facts.push(["Ready at", moment(job.ready_at)]);
+    if (job.superseded)
+      facts.unshift(["Superseded", `${supersededMeans} Only "Retry job" runs this dead letter again.`]);
+    this.refreshDetail(job);
+    if (job.waits?.length) facts.unshift(["Waiting for", this.#waits]);
+    if (job.ready_at && !job.waits?.some(({ cause }) => cause === "delay" || cause === "backoff")) {
+      facts.push(["Ready at", moment(job.ready_at)]);
+    }
     if (job.session) {
       facts.push(["Worker", element("a", { href: link("client", { id: job.session }) }, `client ${job.session}`)]);
     }
@@ -10230,10 +10378,11 @@ var JobsView = class extends ContentView {
       contents: job.corrupt ? {} : bodyContent("Body", job.body, job)
     };
   }
-  #actions({ id, state, group, held_slot }) {
-    const actions = offers[state].map((change) => {
+  #actions({ id, state, group, held_slot, superseded }) {
+    const actions = offers[state].map((offered) => {
+      const change = superseded && offered === retry ? retrySuperseded : offered;
       const run = () => void this.#change(change, `job ${id}`, { ids: id });
-      const look = change === makeDead ? "" : "primary";
+      const look = change === makeDead || superseded ? "" : "primary";
       return button(phrase(change.verb, "job"), run, change.destroys ? "danger" : look);
     });
     if (held_slot) actions.push(this.#freeButton(id));
@@ -10257,7 +10406,8 @@ var JobsView = class extends ContentView {
     const made = this.#made?.route === route ? this.#made : void 0;
     const included = made?.ids === "all" ? last.state === "dead" : made?.ids?.split(",").includes(last.id);
     const change = included ? made?.change : void 0;
-    const it = change === retry ? "It was retried, and" : "It";
+    const retried = change?.path === retry.path;
+    const it = retried ? "It was retried, and" : "It";
     if (job.state === "completed" || job.state === "cancelled") {
       const ended = finishedDetail({ ...job, last_error: job.last_error || last.last_error });
       const contents = { ...ended.contents, ...this.describe(last).contents };
@@ -10274,14 +10424,15 @@ var JobsView = class extends ContentView {
         ["Failed attempts", count(job.attempts)],
         ...optionFacts(last)
       ];
+      const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : "";
       return {
-        text: `${it} is now ${job.state}.`,
+        text: `${it} is now ${job.state}.${waits}`,
         detail: { badge: stateBadge(job.state), error: job.last_error, facts }
       };
     }
     const seen = "It has left this list. This is how it was last seen.";
     if (change?.destroys) return { text: `It was ${change === drop ? "dropped" : "cancelled"}. ${seen}` };
-    if (last.state === "dead" && change !== retry || made?.change.path === purge.path) {
+    if (last.state === "dead" && !retried || made?.change.path === purge.path) {
       return { text: `It has left no record. ${seen}` };
     }
     const text = `${it} has completed, unless someone cancelled or purged it: it has left the queue without a record.`;
@@ -10296,12 +10447,25 @@ var JobsView = class extends ContentView {
       this.refresh();
     });
   }
+  /** Retries several dead letters. The broker would requeue a superseded one whose ID it gets, so it gets none. */
+  async #retryUnlessSuperseded(queue2, text, ids, signal) {
+    const ascending = ids.sort((a, b) => byId({ id: a }, { id: b }));
+    const superseded = await supersededAmong(this.connection, { ...queue2, text }, ascending, signal);
+    const others = ascending.filter((id) => !superseded.has(id)).join();
+    const changed2 = others ? await this.connection.change(deadRetryPath, { ids: others, ...queue2 }) : { count: 0, bytes: 0 };
+    return { ...changed2, skipped: (changed2.skipped ?? 0) + superseded.size, skipped_superseded: superseded.size };
+  }
+  /** Returns a sentence on what a job still waits for, if anything. A failure here is no failure of the change. */
+  async #stillWaits(job, signal) {
+    const found = await this.connection.get(queueJobPath, job, signal).catch(() => void 0);
+    return found?.waits?.length ? ` It still waits for ${waitsText(found.waits)}.` : "";
+  }
   async #change(change, what, query) {
     const { effect, destroys } = change;
     const verb = phrase(change.verb, what);
     const time = element("input", { placeholder: "until resumed, or 30s, 5m, 2h", autocomplete: "off" });
     const field = change === pause2 ? element("label", { class: "selector" }, "Duration", time) : void 0;
-    const [route, signal] = [this.get("route"), new AbortController().signal];
+    const [route, searched, signal] = [this.get("route"), this.get("search"), new AbortController().signal];
     try {
       const family = await this.family(signal);
       const text = `${printable2(route)}, tenant ${printable2(family)}. ${effect}`;
@@ -10309,9 +10473,12 @@ var JobsView = class extends ContentView {
       if (!await confirm2(question)) return;
       const duration_ms = time.value.trim() && parseDuration("Duration", time.value.trim());
       const [path, parameters] = request(change, { ...query, duration_ms });
-      const changed2 = await this.connection.change(path, { ...parameters, family, route });
-      if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(`Tenant ${printable2(family)}: ${report(change, what, changed2)}`);
+      const { ids } = query;
+      const changed2 = change === retryMany && ids !== void 0 && ids !== "all" ? await this.#retryUnlessSuperseded({ family, route }, searched, ids.split(","), signal) : await this.connection.change(path, { ...parameters, family, route });
+      if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids };
+      const waits = change === runNow ? await this.#stillWaits({ family, route, id: ids ?? "" }, signal) : "";
+      const needsReading = waits !== "" || remarks(changed2).length > 0;
+      toast(`Tenant ${printable2(family)}: ${report(change, what, changed2)}${waits}`, needsReading);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }

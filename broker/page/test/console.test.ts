@@ -198,7 +198,7 @@ test('an operator sees why jobs wait, pauses the queue and edits its limits', as
   await jobs.send(mail, 'other');
   await jobs.send(mail, 'later', { delayMs: 3_600_000 });
   const page = await world.open(browser, '#/queues', { viewport: { width: 360, height: 800 } });
-  await eventually(() => rows(page, '#queues', 'held-by', 'delayed'), ['no worker 1']);
+  await eventually(() => rows(page, '#queues', 'waiting-for', 'delayed'), ['no worker 1']);
   assert.ok(await page.locator('#queues [role=gridcell].delayed').isVisible());
   await page.locator('#queues [role=gridcell].route').click();
   const why = text(page, '#jobs .holds-up');

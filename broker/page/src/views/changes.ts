@@ -1,7 +1,8 @@
 // What an operator can do to a queue and its jobs, in the words of the question and of the report.
 import type { Query } from '../connection.js';
-import { count, counted } from '../format.js';
+import { count, counted, moment } from '../format.js';
 import * as admin from '../gen/admin.js';
+import { supersededMeans } from './states.js';
 
 /** A change. In its words, % stands for a subject such as "job 7" or "all dead letters". */
 export interface Change {
@@ -23,8 +24,17 @@ export const retry: Change = {
   path: admin.deadRetryPath,
   verb: 'Retry %',
   done: 'Retried %',
-  effect: 'A retried job is ready at once, with its attempts reset.',
+  effect:
+    'A retried job has its attempts reset. It is ready at once, unless it was sent or rescheduled for a later time.',
   destroys: false,
+};
+export const retryMany: Change = {
+  ...retry,
+  effect: `${retry.effect} A dead letter is skipped if it is superseded: a newer job with its unique key has completed.`,
+};
+export const retrySuperseded: Change = {
+  ...retry,
+  effect: `This dead letter is superseded. ${supersededMeans} A retry may do that work twice. ${retry.effect}`,
 };
 export const drop: Change = {
   path: admin.deadDropPath,
@@ -102,12 +112,30 @@ export function request(change: Change, query: Query): [path: string, query: Que
 
 /** Returns the message about a change that was made. */
 export function report(change: Change, subject: string, answer: admin.Answers['changed']): string {
-  const { count: changed, skipped = 0, skipped_broken: broken = 0, freed = 0 } = answer;
+  const { count: changed, freed = 0 } = answer;
   if (change.uncounted) return `${phrase(change.done, subject)}.`;
   const made = `${phrase(change.done, counted(changed, change === free ? 'slot' : 'job'))}.`;
   if (freed > 0) return `${changed > 0 ? `${made} ` : ''}Freed ${counted(freed, 'slot')}.`;
-  const taken = skipped > broken ? ` Skipped ${count(skipped - broken)} whose unique key an unfinished job has.` : '';
-  if (broken > 0) return `${made}${taken} Skipped ${count(broken)} whose step is still broken: retry the flow instead.`;
-  if (taken) return made + taken;
-  return changed > 0 ? made : 'Nothing was changed: no job qualified.';
+  const notes = remarks(answer);
+  return changed > 0 || notes.length > 0 ? [made, ...notes].join(' ') : 'Nothing was changed: no job qualified.';
+}
+
+/** Returns a sentence for each kind of dead letter that a retry has not made ready. */
+export function remarks(answer: admin.Answers['changed']): string[] {
+  const { skipped = 0, skipped_broken: broken = 0, skipped_superseded: superseded = 0, delayed = 0, ready_at } = answer;
+  const taken = skipped - broken - superseded;
+  const found: string[] = [];
+  if (delayed > 0) {
+    const until = ready_at ? `${delayed > 1 ? ', the first' : ''} until ${moment(ready_at)}` : '';
+    found.push(`${counted(delayed, 'job is', 'jobs are')} still delayed${until}. "Run job now" ends a delay.`);
+  }
+  if (taken > 0) found.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
+  if (broken > 0) found.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
+  if (superseded > 0) {
+    found.push(
+      `Skipped ${count(superseded)} superseded by a newer, completed job with the same unique key.`,
+      'To run one anyway, open it and choose "Retry job".',
+    );
+  }
+  return found;
 }

@@ -1,6 +1,6 @@
 // The card above a queue's jobs: why they wait, which groups are held up, and the queue's settings.
-import { badge, button, element, find, setText } from '../dom.js';
-import { counted, duration, printable } from '../format.js';
+import { badge, button, element, find, redraw, setText } from '../dom.js';
+import { count, counted, duration, printable } from '../format.js';
 import type { Answers } from '../gen/admin.js';
 import { conditions, pauseEnd, worst } from './delivery.js';
 import { policyText } from './policy.js';
@@ -9,12 +9,15 @@ import { policyText } from './policy.js';
 export const groupsShown = 5;
 /** How many paused or held groups are listed. Each may need an operator, so their list is longer and scrolls. */
 export const stoppedShown = 100;
+/** How many of the largest groups are listed. */
+export const largestShown = 5;
 
 export class ControlCard {
   readonly #card: HTMLElement;
   readonly #holds: HTMLElement;
   readonly #groups: HTMLElement;
   readonly #stopped: HTMLElement;
+  readonly #largest: HTMLElement;
   readonly #verdict: HTMLElement;
   #drawnGroups = '';
   #drawnStopped = '';
@@ -24,6 +27,7 @@ export class ControlCard {
     this.#holds = find('.holds-up', this.#card);
     this.#groups = find('.held-groups', this.#card);
     this.#stopped = find('.stopped-groups', this.#card);
+    this.#largest = find('.largest-groups', this.#card);
     this.#verdict = find('.verdict', panel);
     this.#verdict.addEventListener('click', () => this.#card.scrollIntoView({ block: 'center' }));
   }
@@ -38,7 +42,29 @@ export class ControlCard {
     const settings = policyText(queue?.policy ?? {});
     this.#holds.replaceChildren(...items);
     setText(find('.policy', this.#card), settings);
-    this.#card.hidden = items.length === 0 && settings === '';
+    this.#hideIfEmpty();
+  }
+
+  #hideIfEmpty(): void {
+    this.#card.hidden = [this.#holds, this.#largest, find('.policy', this.#card)].every(
+      (part) => !part.hasChildNodes(),
+    );
+  }
+
+  /** Lists the groups with the most waiting jobs. A single job is not worth a mention, unless it fills its group. */
+  showLargest({ groups }: Answers['largest_groups'], limit = Infinity): void {
+    const items = groups
+      .filter(({ waiting }) => waiting >= Math.min(2, limit))
+      .map(({ group, waiting }) => {
+        const size = limit === Infinity ? count(waiting) : `${count(waiting)} of ${count(limit)}`;
+        const full = waiting >= limit ? [' ', badge('bad', 'full')] : [];
+        return element('span', {}, element('code', {}, printable(group)), ` ${size}`, ...full);
+      });
+    redraw(
+      this.#largest,
+      ...items.flatMap((item, i) => [i === 0 ? 'Groups with the most waiting jobs: ' : ' · ', item]),
+    );
+    this.#hideIfEmpty();
   }
 
   /** Lists the groups that are paused or held by a dead letter, each with its way out. */

@@ -75,6 +75,27 @@ export class DeadSearch {
   }
 }
 
+/**
+ * Returns those of some ascending IDs whose dead letters are superseded. It searches again with the query that found
+ * them, because the list may be many seconds old.
+ */
+export async function supersededAmong(
+  connection: Connection,
+  query: Query,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const [wanted, found] = [new Set(ids), new Set<string>()];
+  for (let next = ids[0]; next !== undefined; ) {
+    const after = String(BigInt(next) - 1n);
+    const page = await connection.get<Page>(deadSearchPath, { ...query, after, max_bytes: '1' }, signal);
+    for (const { id, superseded } of page.messages) if (superseded && wanted.has(id)) found.add(id);
+    const end = page.next;
+    next = end === undefined ? undefined : ids.find((id) => BigInt(id) > BigInt(end));
+  }
+  return found;
+}
+
 function sum(pages: readonly Page[], of: (page: Page) => number): number {
   return pages.reduce((total, page) => total + of(page), 0);
 }

@@ -3,7 +3,7 @@ import { codeColumn } from '../columns.js';
 import { confirm, type Question } from '../confirm.js';
 import { AdminError, type Connection, type Query } from '../connection.js';
 import { type Content, ContentView, type Fate, type Loaded } from '../content.js';
-import { button, element, find, onTyped, setText, toast } from '../dom.js';
+import { button, element, find, onTyped, redraw, setText, toast } from '../dom.js';
 import { count, counted, explain, instant, moment, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
@@ -13,19 +13,24 @@ import { link } from '../view.js';
 import { Causes, causeOf } from './causes.js';
 import * as changes from './changes.js';
 import { type Change, phrase } from './changes.js';
-import { ControlCard, groupsShown, stoppedShown } from './control.js';
-import { DeadSearch } from './dead_search.js';
+import { ControlCard, groupsShown, largestShown, stoppedShown } from './control.js';
+import { DeadSearch, supersededAmong } from './dead_search.js';
 import { byId, finishedDetail, optionFacts, outcome } from './finished.js';
 import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
 import { type Flow, flow, oldest } from './queues.js';
-import { jobBadge, stateBadge } from './states.js';
+import { jobBadge, stateBadge, supersededMeans } from './states.js';
+import { waitLines, waitsCell, waitsText } from './waits.js';
 
 type Job = admin.Answers['queue_message'];
+type Changed = admin.Answers['changed'];
 type Queue = admin.Answers['queue'];
 
-function activity({ state, awaited_step, progress }: Job): string | undefined {
-  return state === 'blocked' && awaited_step ? `waits for ${awaited_step}` : progress;
+/** Returns what a job waits for or is doing, and the error of its last attempt unless it is past that. */
+function activity({ state, awaited_step, waits, progress, last_error }: Job): [doing: string, error: string] {
+  const step = state === 'blocked' ? awaited_step : undefined;
+  const waiting = waitsCell(waits ?? (step ? [{ cause: 'step' }] : []), step);
+  return [waiting || printable(progress ?? ''), step || (progress && !waiting) ? '' : printable(last_error)];
 }
 
 const jobs = (selection: Selection): Content<Job> => ({
@@ -40,19 +45,20 @@ const jobs = (selection: Selection): Content<Job> => ({
   order: byId,
   at: ({ id }) => ({ after: String(BigInt(id) - 1n) }),
   selection,
+  volatile: 'not_before',
   columns: [
     {
       name: 'id',
       title: 'ID',
-      width: '0.7fr',
+      width: '1fr',
       value: ({ key }) => `${key} ${selection.has(key)}`,
       draw: (_, { key }) => [...selection.box(key, `Select job ${key}`), element('span', { title: key }, key)],
     },
     {
       name: 'job-state',
       title: 'State',
-      width: '5.8rem',
-      value: ({ item }) => `${item.state} ${item.awaited_step}`,
+      width: '6.2rem',
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded}`,
       draw: (_, { item }) => [jobBadge(item)],
     },
     { name: 'at', title: 'Sent', width: '4.2rem', value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -68,10 +74,20 @@ const jobs = (selection: Selection): Content<Job> => ({
     {
       name: 'why',
       title: 'Progress or error',
-      width: '1fr',
+      width: '2.4fr',
       minor: true,
-      value: ({ item }) => printable(activity(item) ?? item.last_error),
-      draw: (text, { item }) => [element('span', { title: text, class: activity(item) ? 'note' : '' }, text)],
+      value: ({ item }) => activity(item).filter(Boolean).join(': '),
+      draw: (text, { item }) => {
+        const [doing, error] = activity(item);
+        return [
+          element(
+            'span',
+            { title: text, class: error ? '' : 'note' },
+            element('span', { class: 'note' }, doing, doing && error && ': '),
+            error,
+          ),
+        ];
+      },
     },
   ],
 });
@@ -92,6 +108,7 @@ export class JobsView extends ContentView<Job> {
   readonly #causes = new Causes(find('.causes', this.panel), (cause) => this.#chooseCause(cause));
   readonly #selection: Selection;
   readonly #flowSection = new FlowSection(this.connection, () => this.refresh());
+  readonly #waits = element('div', { class: 'job-waits' });
   #search = new DeadSearch(this.connection);
   #queue: (Queue & Flow) | undefined;
   #answeredAt = 0;
@@ -124,9 +141,9 @@ export class JobsView extends ContentView<Job> {
       return this.#change(change, counted(keys.length, 'dead letter'), { ids: keys.join() });
     };
     const clicks: Record<string, () => unknown> = {
-      retry: () => this.#change(changes.retry, 'all dead letters', { ids: 'all' }),
+      retry: () => this.#change(changes.retryMany, 'all dead letters', { ids: 'all' }),
       drop: () => this.#change(changes.drop, 'all dead letters', { ids: 'all' }),
-      'retry-selected': () => selected(changes.retry),
+      'retry-selected': () => selected(changes.retryMany),
       'drop-selected': () => selected(changes.drop),
       'run-all': () => this.#change(changes.runAllNow, 'all backed-off jobs', { ids: 'all' }),
       'dead-all': () => this.#change(changes.makeAllDead, 'all backed-off jobs', { ids: 'all' }),
@@ -212,20 +229,32 @@ export class JobsView extends ContentView<Job> {
 
   async #showGroups(family: string, signal: AbortSignal): Promise<void> {
     const route = this.get('route');
-    const { blocked, paused_groups, dead_held_groups } = this.#queue ?? {};
+    const { ready, delayed, blocked, paused_groups, dead_held_groups, policy } = this.#queue ?? {};
     const open = (await this.connection.lock(signal)) === 'open';
-    const list = <K extends 'held_groups' | 'stopped_groups'>(path: string, limit: number, any: number | undefined) =>
-      open && any
-        ? this.connection.get<admin.Answers[K]>(path, { family, route, limit: String(limit) }, signal)
-        : { groups: [], truncated: false };
-    const [held, stopped] = await Promise.all([
+    const none = { groups: [], truncated: false };
+    const list = async <K extends 'held_groups' | 'stopped_groups' | 'largest_groups'>(
+      path: string,
+      limit: number,
+      any: number | undefined,
+    ) =>
+      open && any ? this.connection.get<admin.Answers[K]>(path, { family, route, limit: String(limit) }, signal) : none;
+    const [held, stopped, largest] = await Promise.all([
       list<'held_groups'>(admin.queueGroupsPath, groupsShown, blocked),
       list<'stopped_groups'>(admin.queueStoppedGroupsPath, stoppedShown, paused_groups || dead_held_groups),
+      list<'largest_groups'>(admin.queueLargestGroupsPath, largestShown, ready || delayed || blocked).catch((error) => {
+        if (error instanceof AdminError && error.code === 'path.unknown') return none; // the leader runs an older release
+        throw error;
+      }),
     ]);
-    const linkTo = (id: string): string => link('jobs', { route, family, after: String(BigInt(id) - 1n) });
+    const linkTo = (id: string): string => this.#linkTo(id, family);
+    this.#control.showLargest(largest, policy?.group_max_waiting || undefined);
     const waiting = held.groups.filter(({ group }) => !stopped.groups.some((other) => other.group === group));
     this.#control.showGroups({ ...held, groups: waiting }, linkTo);
     this.#control.showStopped(stopped, linkTo, (group) => void this.#changeGroup(changes.resume, group));
+  }
+
+  #linkTo(id: string, family = this.get('family')): string {
+    return link('jobs', { route: this.get('route'), family, after: String(BigInt(id) - 1n) });
   }
 
   #showQueue(state: string): void {
@@ -253,6 +282,10 @@ export class JobsView extends ContentView<Job> {
     this.figure('Oldest waiting job', queue ? oldest(queue) : '–');
   }
 
+  protected override refreshDetail({ waits = [] }: Job): void {
+    redraw(this.#waits, ...waitLines(waits, (id) => this.#linkTo(id)));
+  }
+
   protected describe(job: Job): Detail {
     const facts: Fact[] = [
       ['Sent', moment(job.sent_at)],
@@ -261,7 +294,13 @@ export class JobsView extends ContentView<Job> {
       ...payloadFacts('Body', job),
     ];
     if (job.progress) facts.unshift(['Progress', job.progress]);
-    if (job.ready_at) facts.push(['Ready at', moment(job.ready_at)]);
+    if (job.superseded)
+      facts.unshift(['Superseded', `${supersededMeans} Only "Retry job" runs this dead letter again.`]);
+    this.refreshDetail(job);
+    if (job.waits?.length) facts.unshift(['Waiting for', this.#waits]);
+    if (job.ready_at && !job.waits?.some(({ cause }) => cause === 'delay' || cause === 'backoff')) {
+      facts.push(['Ready at', moment(job.ready_at)]);
+    }
     if (job.session) {
       facts.push(['Worker', element('a', { href: link('client', { id: job.session }) }, `client ${job.session}`)]);
     }
@@ -279,10 +318,11 @@ export class JobsView extends ContentView<Job> {
     };
   }
 
-  #actions({ id, state, group, held_slot }: Job): HTMLElement[] {
-    const actions: HTMLElement[] = offers[state].map((change) => {
+  #actions({ id, state, group, held_slot, superseded }: Job): HTMLElement[] {
+    const actions: HTMLElement[] = offers[state].map((offered) => {
+      const change = superseded && offered === changes.retry ? changes.retrySuperseded : offered;
       const run = (): void => void this.#change(change, `job ${id}`, { ids: id });
-      const look = change === changes.makeDead ? '' : 'primary';
+      const look = change === changes.makeDead || superseded ? '' : 'primary';
       return button(phrase(change.verb, 'job'), run, change.destroys ? 'danger' : look);
     });
     if (held_slot) actions.push(this.#freeButton(id));
@@ -310,7 +350,8 @@ export class JobsView extends ContentView<Job> {
     const made = this.#made?.route === route ? this.#made : undefined;
     const included = made?.ids === 'all' ? last.state === 'dead' : made?.ids?.split(',').includes(last.id);
     const change = included ? made?.change : undefined;
-    const it = change === changes.retry ? 'It was retried, and' : 'It';
+    const retried = change?.path === changes.retry.path;
+    const it = retried ? 'It was retried, and' : 'It';
     if (job.state === 'completed' || job.state === 'cancelled') {
       const ended = finishedDetail({ ...job, last_error: job.last_error || last.last_error });
       const contents = { ...ended.contents, ...this.describe(last).contents };
@@ -327,14 +368,15 @@ export class JobsView extends ContentView<Job> {
         ['Failed attempts', count(job.attempts)],
         ...optionFacts(last),
       ];
+      const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : '';
       return {
-        text: `${it} is now ${job.state}.`,
+        text: `${it} is now ${job.state}.${waits}`,
         detail: { badge: stateBadge(job.state), error: job.last_error, facts },
       };
     }
     const seen = 'It has left this list. This is how it was last seen.';
     if (change?.destroys) return { text: `It was ${change === changes.drop ? 'dropped' : 'cancelled'}. ${seen}` };
-    if ((last.state === 'dead' && change !== changes.retry) || made?.change.path === changes.purge.path) {
+    if ((last.state === 'dead' && !retried) || made?.change.path === changes.purge.path) {
       return { text: `It has left no record. ${seen}` };
     }
     const text = `${it} has completed, unless someone cancelled or purged it: it has left the queue without a record.`;
@@ -351,12 +393,31 @@ export class JobsView extends ContentView<Job> {
     });
   }
 
+  /** Retries several dead letters. The broker would requeue a superseded one whose ID it gets, so it gets none. */
+  async #retryUnlessSuperseded(queue: Query, text: string, ids: string[], signal: AbortSignal): Promise<Changed> {
+    const ascending = ids.sort((a, b) => byId({ id: a }, { id: b }));
+    const superseded = await supersededAmong(this.connection, { ...queue, text }, ascending, signal);
+    const others = ascending.filter((id) => !superseded.has(id)).join();
+    const changed: Changed = others
+      ? await this.connection.change(admin.deadRetryPath, { ids: others, ...queue })
+      : { count: 0, bytes: 0 };
+    return { ...changed, skipped: (changed.skipped ?? 0) + superseded.size, skipped_superseded: superseded.size };
+  }
+
+  /** Returns a sentence on what a job still waits for, if anything. A failure here is no failure of the change. */
+  async #stillWaits(job: Query, signal: AbortSignal): Promise<string> {
+    const found = await this.connection
+      .get<admin.Answers['queue_job']>(admin.queueJobPath, job, signal)
+      .catch(() => undefined);
+    return found?.waits?.length ? ` It still waits for ${waitsText(found.waits)}.` : '';
+  }
+
   async #change(change: Change, what: string, query: Query): Promise<void> {
     const { effect, destroys } = change;
     const verb = phrase(change.verb, what);
     const time = element('input', { placeholder: 'until resumed, or 30s, 5m, 2h', autocomplete: 'off' });
     const field = change === changes.pause ? element('label', { class: 'selector' }, 'Duration', time) : undefined;
-    const [route, signal] = [this.get('route'), new AbortController().signal];
+    const [route, searched, signal] = [this.get('route'), this.get('search'), new AbortController().signal];
     try {
       const family = await this.family(signal);
       const text = `${printable(route)}, tenant ${printable(family)}. ${effect}`;
@@ -364,9 +425,15 @@ export class JobsView extends ContentView<Job> {
       if (!(await confirm(question))) return;
       const duration_ms = time.value.trim() && parseDuration('Duration', time.value.trim());
       const [path, parameters] = changes.request(change, { ...query, duration_ms });
-      const changed = await this.connection.change(path, { ...parameters, family, route });
-      if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids: query.ids };
-      toast(`Tenant ${printable(family)}: ${changes.report(change, what, changed)}`);
+      const { ids } = query;
+      const changed =
+        change === changes.retryMany && ids !== undefined && ids !== 'all'
+          ? await this.#retryUnlessSuperseded({ family, route }, searched, ids.split(','), signal)
+          : await this.connection.change(path, { ...parameters, family, route });
+      if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids };
+      const waits = change === changes.runNow ? await this.#stillWaits({ family, route, id: ids ?? '' }, signal) : '';
+      const needsReading = waits !== '' || changes.remarks(changed).length > 0;
+      toast(`Tenant ${printable(family)}: ${changes.report(change, what, changed)}${waits}`, needsReading);
     } catch (error) {
       toast(`${verb} failed: ${explain(error)}.`, true);
     }

@@ -45,8 +45,8 @@ export const queues: Listing<Queue, Flow & Trending> = {
   route: ({ route }) => route,
   columns: [
     {
-      name: 'held-by',
-      title: 'Held by',
+      name: 'waiting-for',
+      title: 'Waiting for',
       width: '7.4rem',
       value: (queue) => holds(queue)[0]?.label ?? '',
       draw: (_, queue) =>

@@ -14,6 +14,7 @@ const tones = {
   suspended: 'plain',
   running: 'busy',
   dead: 'bad',
+  superseded: 'plain',
   completed: 'good',
   cancelled: 'plain',
 } as const;
@@ -27,7 +28,16 @@ export function stateBadge(state: State | ListedState): HTMLElement {
   return badge(tones[stateWord(state)], stateWord(state));
 }
 
-/** Is stateBadge, but calls a job that is blocked by one of its steps suspended. */
-export function jobBadge({ state, awaited_step }: { state: State | ListedState; awaited_step?: string }): HTMLElement {
+export const supersededMeans = 'A newer job with its unique key has completed, so its work is probably done.';
+
+/** Is stateBadge, but calls a job that is blocked by one of its steps suspended, and marks a superseded dead letter. */
+export function jobBadge(job: {
+  state: State | ListedState;
+  awaited_step?: string;
+  superseded?: boolean;
+}): HTMLElement {
+  const { state, awaited_step, superseded } = job;
+  if (superseded)
+    return Object.assign(badge(tones.superseded, 'superseded'), { title: `A dead letter. ${supersededMeans}` });
   return state === 'blocked' && awaited_step ? badge(tones.suspended, 'suspended') : stateBadge(state);
 }
