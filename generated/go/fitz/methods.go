@@ -2221,9 +2221,9 @@ func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, 
 type QueueGetUniqueOptions struct {
 }
 
-// GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that no
-// completed job has superseded. Without either, the state is unknown. It needs await access, which write access
-// includes. It fails with conn.unsupported if the broker lacks the capability job_steering.
+// GetUnique returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
+// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
+// with conn.unsupported if the broker lacks the capability job_steering.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
 //

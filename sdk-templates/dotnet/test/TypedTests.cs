@@ -112,11 +112,31 @@ public sealed class TypedTests : IAsyncLifetime
             FinishedAt = epoch.AddDays(3),
             Depth = 5,
             AwaitedStep = "step",
+            Waits = [new("delay")],
+            Superseded = true,
         };
         var job = new TypedJobRecord<Receipt>(raw, false, null);
         Assert.All(
             typeof(QueueJobRecord).GetProperties().Where(one => one.Name != nameof(raw.Result)),
             one => Assert.Equal(one.GetValue(raw), job.GetType().GetProperty(one.Name)?.GetValue(job)));
+    }
+
+    //
+    [Fact]
+    public async Task AHandleRetriesAndDropsTheDeadLetterThatHoldsAGroup()
+    {
+        await _client.Queue.ConfigureAsync(Jobs, new() { HoldOnDead = true });
+        var orders = new TypedQueue<Order, Receipt>(_client, Jobs);
+        ulong first = await orders.SendAsync(Tea, new() { Group = "ada" });
+        ulong second = await orders.SendAsync(Tea, new() { Group = "ada" });
+        await _client.Queue.DeadLetterAsync(Jobs, first);
+        Assert.Equal([new QueueJobWait("dead_letter") { HeldBy = first }], (await orders.GetAsync(second)).Waits);
+        await orders.RetryDeadAsync(first);
+        QueueException error = await Assert.ThrowsAsync<QueueException>(() => orders.DropDeadAsync(first));
+        Assert.Equal(ErrorCodes.QueueMessageNotDead, error.Code);
+        await _client.Queue.DeadLetterAsync(Jobs, first);
+        await orders.DropDeadAsync(first);
+        Assert.Equal(QueueJobState.Unknown, (await orders.GetAsync(first)).State);
     }
 
     [Fact]

@@ -181,3 +181,13 @@ func (s sender[T]) SendEntries(
 		return s.client.Queue().SendMany(ctx, s.route, kept, o)
 	})
 }
+
+// RetryDead requeues a dead letter, as fitz.QueueClient.RetryDead does.
+func (s sender[T]) RetryDead(ctx context.Context, id uint64, o *fitz.QueueRetryDeadOptions) error {
+	return s.client.Queue().RetryDead(ctx, s.route, id, o)
+}
+
+// DropDead removes a dead letter, as fitz.QueueClient.DropDead does.
+func (s sender[T]) DropDead(ctx context.Context, id uint64, o *fitz.QueueDropDeadOptions) error {
+	return s.client.Queue().DropDead(ctx, s.route, id, o)
+}

@@ -245,3 +245,19 @@ test('a call names the field of a request or response that does not fit', async 
     text: /^response: item/,
   });
 });
+
+test('a handle retries and drops the dead letter that holds a group (Q-185, Q-186)', async () => {
+  await using client = await connect(url);
+  const orders = typedQueue(client, 'queue://typed/shop/held', Order, Receipt);
+  await queue(client).configure(orders.route, { holdOnDead: true });
+  const first = await orders.send(tea, { group: 'ada' });
+  const second = await orders.send(tea, { group: 'ada' });
+  await queue(client).deadLetter(orders.route, first);
+  const { waits, superseded } = await orders.get(second);
+  assert.deepEqual([waits.map((wait) => [wait.cause, wait.heldBy]), superseded], [[['dead_letter', first]], false]);
+  await orders.retryDead(first);
+  await assert.rejects(orders.dropDead(first), { code: 'queue.message_not_dead' });
+  await queue(client).deadLetter(orders.route, first);
+  await orders.dropDead(String(first));
+  assert.equal((await orders.get(first)).state, 'unknown');
+});

@@ -3200,9 +3200,9 @@ pub struct QueueGetUniqueOptions {
 }
 
 impl crate::QueueClient {
-    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
-    /// job has superseded. Without either, the state is unknown. It needs await access, which write access includes. It
-    /// fails with conn.unsupported if the broker lacks the capability job_steering.
+    /// Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
+    /// superseded. Without either, the state is unknown. It needs await access, which write access includes. It fails
+    /// with conn.unsupported if the broker lacks the capability job_steering.
     ///
     /// route: The queue.
     ///

@@ -124,3 +124,30 @@ func TestTypedHandlerPausesAndItsJobIsFoundByKey(t *testing.T) {
 		}
 	})
 }
+
+//
+func TestTypedQueueRetriesAndDropsTheDeadLetterThatHoldsAGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, client := t.Context(), connect(t, fitztest.Start(t))
+		must(t, client.Queue().Configure(ctx, jobs, &fitz.QueueConfigureOptions{HoldOnDead: new(true)}))
+		q := typed.NewResultQueue[string, string](client, jobs)
+		pay, err := q.Send(ctx, "pay", &fitz.SendOptions{Group: "order-1"})
+		must(t, err)
+		ship, err := q.Send(ctx, "ship", &fitz.SendOptions{Group: "order-1"})
+		must(t, err)
+		must(t, client.Queue().DeadLetter(ctx, jobs, pay, nil))
+		job, err := q.Get(ctx, ship, nil)
+		if err != nil || len(job.Waits) != 1 || job.Waits[0].Cause != "dead_letter" || *job.Waits[0].HeldBy != pay {
+			t.Fatalf("behind the dead letter: %+v, %v", job, err)
+		}
+		must(t, q.RetryDead(ctx, pay, nil))
+		if err := q.DropDead(ctx, pay, nil); fitz.CodeOf(err) != fitz.CodeQueueMessageNotDead {
+			t.Fatalf("dropping the retried job: %v", err)
+		}
+		must(t, client.Queue().DeadLetter(ctx, jobs, pay, nil))
+		must(t, typed.NewQueue[string](client, jobs).DropDead(ctx, pay, nil))
+		if err := q.RetryDead(ctx, pay, nil); fitz.CodeOf(err) != fitz.CodeQueueMessageNotFound {
+			t.Fatalf("retrying the dropped job: %v", err)
+		}
+	})
+}

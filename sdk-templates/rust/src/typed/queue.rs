@@ -18,9 +18,9 @@ use crate::client::Client;
 use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::generated::methods::{
-    QueueEntry, QueueGetOptions, QueueGetUniqueOptions, QueueJobRecord, QueueJobState, QueueReceipt,
-    QueueSetStepOptions, QueueSignalOptions, QueueSignalReceipt, QueueStepJob, QueueStepValue, QueueSubmission,
-    QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
+    QueueDropDeadOptions, QueueEntry, QueueGetOptions, QueueGetUniqueOptions, QueueJobRecord, QueueJobState,
+    QueueReceipt, QueueRetryDeadOptions, QueueSetStepOptions, QueueSignalOptions, QueueSignalReceipt, QueueStepJob,
+    QueueStepValue, QueueSubmission, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
 };
 use crate::generated::names::operation;
 use crate::queue::client::QueueClient;
@@ -210,7 +210,7 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
         self.client.consume(self.route(), handler, options).await
     }
 
-    /// Returns the state, progress and result of a job.
+    /// Returns the state, progress and result of a job, and why it waits.
     ///
     /// # Errors
     ///
@@ -238,6 +238,24 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     pub async fn wait(&self, id: u64, wait: Duration, options: QueueWaitOptions) -> Result<Job<R>, Error> {
         let record = self.client.wait(self.route(), id, wait, options).await?;
         self.job(operation::QUEUE_WAIT, record)
+    }
+
+    /// Requeues a dead letter, and returns once that is durable.
+    ///
+    /// # Errors
+    ///
+    /// As [`QueueClient::retry_dead`].
+    pub async fn retry_dead(&self, id: u64, options: QueueRetryDeadOptions) -> Result<(), Error> {
+        self.client.retry_dead(self.route(), id, options).await
+    }
+
+    /// Removes a dead letter, and returns once that is durable.
+    ///
+    /// # Errors
+    ///
+    /// As [`QueueClient::drop_dead`].
+    pub async fn drop_dead(&self, id: u64, options: QueueDropDeadOptions) -> Result<(), Error> {
+        self.client.drop_dead(self.route(), id, options).await
     }
 
     /// Gives a value to a job's next [`wait`](crate::Flow::wait) with a name. The value is JSON, whatever the handle's

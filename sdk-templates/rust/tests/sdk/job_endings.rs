@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use fitzwire::testing::ManualClock;
 use fitzwire::{
-    Client, Commit, ConnectOptions, ConsumeOptions, QueueConfigureOptions, QueueGetOptions, QueueJobRecord,
-    QueueJobState, QueueMessage, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
-    StreamConsumeOptions, WriteOptions, typed,
+    Client, Commit, ConnectOptions, ConsumeOptions, QueueConfigureOptions, QueueDeadLetterOptions,
+    QueueDropDeadOptions, QueueGetOptions, QueueJobRecord, QueueJobState, QueueJobWait, QueueMessage,
+    QueueRetryDeadOptions, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions, StreamConsumeOptions,
+    WriteOptions, typed,
 };
 use futures_util::FutureExt;
 use tokio::sync::mpsc;
@@ -150,4 +151,26 @@ async fn only_an_escaped_error_of_set_result_makes_a_dead_letter_at_once() {
         }
         consumer.drain().await.unwrap();
     }
+}
+
+///
+#[tokio::test]
+async fn a_typed_queue_retries_and_drops_the_dead_letter_that_holds_a_group() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        configure(client, QueueConfigureOptions::default().hold_on_dead(true)).await;
+        let numbers = typed::Queue::<u32>::new(client, JOBS);
+        let first = numbers.send(&1, SendOptions::default().group("acme")).await.unwrap();
+        let second = numbers.send(&2, SendOptions::default().group("acme")).await.unwrap();
+        client.queue().dead_letter(JOBS, first, QueueDeadLetterOptions::default()).await.unwrap();
+        let held = numbers.get(second, QueueGetOptions::default()).await.unwrap();
+        assert_eq!(held.waits, [QueueJobWait::new("dead_letter").held_by(first)]);
+
+        numbers.retry_dead(first, QueueRetryDeadOptions::default()).await.unwrap();
+        let error = numbers.drop_dead(first, QueueDropDeadOptions::default()).await.unwrap_err();
+        assert_eq!(error.code().as_str(), "queue.message_not_dead");
+        client.queue().dead_letter(JOBS, first, QueueDeadLetterOptions::default()).await.unwrap();
+        numbers.drop_dead(first, QueueDropDeadOptions::default()).await.unwrap();
+        assert_eq!(numbers.get(first, QueueGetOptions::default()).await.unwrap().state, QueueJobState::Unknown);
+    })
+    .await;
 }

@@ -4,12 +4,14 @@ import {
   type ConsumeOptions,
   type QueueClient,
   type QueueConsumer,
+  type QueueDropDeadOptions,
   type QueueEntry,
   type QueueGetOptions,
   type QueueGetUniqueOptions,
   type QueueJobRecord,
   type QueueMessage,
   type QueueReceipt,
+  type QueueRetryDeadOptions,
   type QueueSignalOptions,
   type QueueSignalReceipt,
   type QueueStepJob,
@@ -132,7 +134,7 @@ export class TypedQueue<T, R = unknown> {
     return this.#queues.consume(this.route, handlerOf(handler, decoding), options);
   }
 
-  /** Returns the state, progress and result of a job. */
+  /** Returns the state, progress and result of a job, and why it waits. */
   async get(messageId: bigint | string, options: QueueGetOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.get', await this.#queues.get(this.route, messageId, options));
   }
@@ -145,6 +147,16 @@ export class TypedQueue<T, R = unknown> {
   /** Is `get` that waits until the job is completed, cancelled, dead or unknown, or until `waitMs` have passed. */
   async wait(messageId: bigint | string, waitMs: number, options: QueueWaitOptions = {}): Promise<TypedJobRecord<R>> {
     return this.#recordOf('queue.wait', await this.#queues.wait(this.route, messageId, waitMs, options));
+  }
+
+  /** Requeues a dead letter, as the client's `retryDead` does. */
+  retryDead(messageId: bigint | string, options: QueueRetryDeadOptions = {}): Promise<void> {
+    return this.#queues.retryDead(this.route, messageId, options);
+  }
+
+  /** Removes a dead letter, as the client's `dropDead` does. */
+  dropDead(messageId: bigint | string, options: QueueDropDeadOptions = {}): Promise<void> {
+    return this.#queues.dropDead(this.route, messageId, options);
   }
 
   /**

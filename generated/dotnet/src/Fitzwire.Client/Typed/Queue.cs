@@ -94,6 +94,16 @@ public abstract class TypedSender<TJob>
         }
     }
 
+    /// <summary>Requeues a dead letter, as <see cref="QueueClient.RetryDeadAsync"/> does.</summary>
+    public Task RetryDeadAsync(
+        ulong messageId, QueueRetryDeadOptions? options = null, CancellationToken cancellationToken = default) =>
+        Client.RetryDeadAsync(Route, messageId, options, cancellationToken);
+
+    /// <summary>Removes a dead letter, as <see cref="QueueClient.DropDeadAsync"/> does.</summary>
+    public Task DropDeadAsync(
+        ulong messageId, QueueDropDeadOptions? options = null, CancellationToken cancellationToken = default) =>
+        Client.DropDeadAsync(Route, messageId, options, cancellationToken);
+
     /// <summary>
     /// Sends a signal to a job's next wait with this name. The value is JSON whatever the handle's codec is, but bytes
     /// are sent as they are. Without a key, calling again sends a second signal.
@@ -362,4 +372,10 @@ public sealed record TypedJobRecord<TResult>(QueueJobRecord Raw, bool HasResult,
 
     /// <inheritdoc cref="QueueJobRecord.AwaitedStep"/>
     public string AwaitedStep => Raw.AwaitedStep;
+
+    /// <inheritdoc cref="QueueJobRecord.Waits"/>
+    public IReadOnlyList<QueueJobWait> Waits => Raw.Waits;
+
+    /// <inheritdoc cref="QueueJobRecord.Superseded"/>
+    public bool Superseded => Raw.Superseded;
 }

@@ -380,9 +380,9 @@ class BlockingQueueMethods(Domain):
         return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait, known_for=known_for))
 
     def get_unique(self, route: str, unique: str) -> QueueJobRecord:
-        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that no completed
-        job has superseded. Without either, the state is unknown. It needs await access, which write access includes.
-        It fails with conn.unsupported if the broker lacks the capability job_steering.
+        """Returns the newest unfinished job with a unique key, or else the newest dead letter with it that is not
+        superseded. Without either, the state is unknown. It needs await access, which write access includes. It
+        fails with conn.unsupported if the broker lacks the capability job_steering.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         unique: The unique key. The limit is 128 bytes (queue_unique_bytes_max).

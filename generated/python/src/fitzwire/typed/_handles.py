@@ -107,7 +107,7 @@ class Queue(QueueBase[Client, T, R]):
         return self._client.queue.consume(self.route, deliver, **options)
 
     async def get(self, message_id: int | str) -> Job[R]:
-        """Returns the state, progress and result of a job."""
+        """Returns the state, progress and result of a job, and why it waits."""
         return self._job(await self._client.queue.get(self.route, message_id))
 
     async def get_unique(self, unique: str) -> Job[R]:
@@ -117,6 +117,14 @@ class Queue(QueueBase[Client, T, R]):
     async def wait(self, message_id: int | str, wait: _options.Duration) -> Job[R]:
         """Returns a job's record when the job has finished, or in its present state when the wait is over."""
         return self._job(await self._client.queue.wait(self.route, message_id, wait))
+
+    async def retry_dead(self, message_id: int | str) -> None:
+        """Requeues a dead letter, as `fitzwire.QueueClient.retry_dead` does."""
+        await self._client.queue.retry_dead(self.route, message_id)
+
+    async def drop_dead(self, message_id: int | str) -> None:
+        """Removes a dead letter, as `fitzwire.QueueClient.drop_dead` does."""
+        await self._client.queue.drop_dead(self.route, message_id)
 
     async def set_step(
         self, message_id: int | str, name: str, value: S, kind: Kind[S] | None = None

@@ -101,7 +101,7 @@ class Queue(QueueBase[Client, T, R]):
         return self._client.queue.consume(self.route, deliver, **options)
 
     def get(self, message_id: int | str) -> Job[R]:
-        """Returns the state, progress and result of a job."""
+        """Returns the state, progress and result of a job, and why it waits."""
         return self._job(self._client.queue.get(self.route, message_id))
 
     def get_unique(self, unique: str) -> Job[R]:
@@ -111,6 +111,14 @@ class Queue(QueueBase[Client, T, R]):
     def wait(self, message_id: int | str, wait: _options.Duration) -> Job[R]:
         """Returns a job's record when the job has finished, or in its present state when the wait is over."""
         return self._job(self._client.queue.wait(self.route, message_id, wait))
+
+    def retry_dead(self, message_id: int | str) -> None:
+        """Requeues a dead letter, as `fitzwire.QueueClient.retry_dead` does."""
+        self._client.queue.retry_dead(self.route, message_id)
+
+    def drop_dead(self, message_id: int | str) -> None:
+        """Removes a dead letter, as `fitzwire.QueueClient.drop_dead` does."""
+        self._client.queue.drop_dead(self.route, message_id)
 
     def set_step(
         self, message_id: int | str, name: str, value: S, kind: Kind[S] | None = None
