@@ -87,6 +87,10 @@ func TestAuditNamesWhatRemovesDataOrOutlivesItsMaker(t *testing.T) {
 		"policy_change queue.pause route="+q+" group=g settings=Duration=5")
 	ask(wire.TypeQueueCancelGroup, &wire.QueueCancelGroupRequest{Route: q, Group: "g"},
 		"deletion queue.cancel_group route="+q+" group=g")
+	ask(wire.TypeQueueRetryDeadLetter, &wire.QueueRetryDeadLetterRequest{Route: q, MessageID: 9},
+		"change queue.retry_dead route="+q+" id=9")
+	ask(wire.TypeQueueDropDeadLetter, &wire.QueueDropDeadLetterRequest{Route: q, MessageID: 9},
+		"deletion queue.drop_dead route="+q+" id=9")
 	ask(wire.TypeStreamSetRetention, &wire.StreamSetRetentionRequest{Route: "stream://r/a/s"}) // it only reads
 	w.Close()
 

@@ -56,10 +56,11 @@ func TestSetLimits(t *testing.T) {
 		}
 		// For these, 0 switches something off (W-66, Q-17, Q-18, Q-49, A-28, passing and the small window of a stream consumer,
 		// the metrics of single queues, and the budget of Q-25). For the excess of flows, it selects a quarter of the limit.
+		// For queue_overtaken_ms, it selects queue_stall_ms.
 		optional := []string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "queue_lenient_losses",
 			"connections_per_address_max", "queue_metrics_series_max", "stream_consumer_metrics_series_max",
 			"stream_consumer_passed_streams_max", "stream_consumer_small_window_max", "queue_index_total_bytes_max",
-			"queue_flow_excess_bytes_max"}
+			"queue_flow_excess_bytes_max", "queue_overtaken_ms"}
 		if b.Least == 0 && b.OperatorMayChange && !slices.Contains(optional, b.Name) {
 			t.Errorf("%s can be 0", b.Name)
 		}
@@ -133,7 +134,7 @@ func TestCapabilities(t *testing.T) {
 		t.Error(got)
 	}
 	c := wire.AnnouncedCapabilities&^own | 1<<46
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control stream_control kv_control call_headers job_starts job_endings consumer_watch kv_updates no_echo job_steering flows orderly_close flow_scope bit 46" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control stream_control kv_control call_headers job_starts job_endings consumer_watch kv_updates no_echo job_steering flows orderly_close flow_scope job_states bit 46" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<45) {

@@ -291,7 +291,7 @@ var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty
 	`only a put without a time to live and a version takes a holder|` +
 	`replace needs a unique key|rate_period and burst need a rate|longest_backoff must be at least first_backoff|` +
 	`allow_failure needs parent|(key|unique) cannot be combined with parent.*|parent: .*|the job has no step .*|` +
-	`(group|unique|name) must not be empty|group_rate_period needs a group_rate|endings must name one stream, .*|` +
+	`(group|unique|name) must not be empty|group_(rate_period|burst) needs a group_rate|endings must name one stream, .*|` +
 	`until cannot be combined with a duration|until must be ahead by .*|` +
 	`the key has \d+ bytes, and kv_key_bytes_max is \d+|an insert takes no version|a delete takes no value and no time to live|invalid payload: .*)$`)
 
