@@ -118,7 +118,7 @@ func (o operator) QueuePurge(ctx context.Context, p *admindispatch.QueuePurge) (
 
 // DeadRetry makes dead letters ready again.
 func (o operator) DeadRetry(ctx context.Context, p *admindispatch.DeadRetry) (adminapi.Changed, error) {
-	return o.domain.change(ctx, p.Family, p.Route, retrying(p.Ids.Has))
+	return o.domain.change(ctx, p.Family, p.Route, retrying(p.Ids.Has, !p.Ids.All))
 }
 
 // DeadDrop removes dead letters.
@@ -157,7 +157,7 @@ func (o operator) QueueFlowRetry(ctx context.Context, p *admindispatch.QueueFlow
 		if err != nil {
 			return total, err
 		}
-		changed, err := o.domain.change(ctx, p.Family, queue, retrying(func(id uint64) bool { return causes[text][id] }))
+		changed, err := o.domain.change(ctx, p.Family, queue, retrying(func(id uint64) bool { return causes[text][id] }, true))
 		addChanged(&total, changed)
 		if err != nil {
 			return total, err

@@ -57,6 +57,8 @@ func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
 func (a *attempts) write(batch *store.Batch, x *fate) {
 	f, j := a.family, x.job
 	if x.to == backlog.Dead {
+		f.Jobs.PassPlace(batch, j)
+		x.Details = j.DeadDetails(x.Details)
 		j.ReleaseUniqueKey()
 	}
 	if x.to == backlog.Dead && f.domain.Stores(wire.CapJobControl) {
@@ -169,24 +171,24 @@ func (a *attempts) lose(j *backlog.Job, kind outcome.Kind, blame backlog.Blame) 
 	a.end(j, outcome.Event{Kind: kind, Alone: blame == backlog.Alone})
 }
 
-// superseded cancels the jobs that a start or a takeover has found waiting in front of their
+// replacedJobs cancels the jobs that a start or a takeover has found waiting in front of their
 // successors, one slice at a time. It is a timer, because loading writes nothing.
-type superseded struct {
+type replacedJobs struct {
 	timer.Deadline
 	family *family
 }
 
-// cancelSuperseded starts that task, if there are such jobs.
-func (a *attempts) cancelSuperseded() {
-	if f := a.family; len(f.Jobs.Superseded(1)) > 0 {
-		f.Wheel.Add(&superseded{family: f})
+// cancelReplaced starts that task, if there are such jobs.
+func (a *attempts) cancelReplaced() {
+	if f := a.family; len(f.Jobs.ReplacedWaiting(1)) > 0 {
+		f.Wheel.Add(&replacedJobs{family: f})
 	}
 }
 
 // Expire is part of timer.Task.
-func (s *superseded) Expire() {
+func (s *replacedJobs) Expire() {
 	f := s.family
-	jobs := f.Jobs.Superseded(bounds.StorageSliceMax)
+	jobs := f.Jobs.ReplacedWaiting(bounds.StorageSliceMax)
 	for _, j := range jobs {
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
 	}

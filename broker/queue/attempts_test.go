@@ -61,16 +61,6 @@ func TestReplacedJobIsCancelledHoweverItsAttemptEnds(t *testing.T) {
 	}
 }
 
-func TestJobWhoseSuccessorWasCancelledIsRetried(t *testing.T) {
-	w := inMemory(t, nil)
-	s := w.session()
-	s.send(unique("old", "k"))
-	d := s.take(9, "old")[0]
-	equal(t, s.beginForce(s.send(replacing("new", "k"))).Result(nil), 0)
-	s.settle(outcome(d, release, ""))
-	s.take(9, "old")
-}
-
 func TestUndecodableJobHasAnHourAcrossRestarts(t *testing.T) {
 	w := newWorld(t, nil)
 	id := w.session().send(grouped("a1", "a2")...)

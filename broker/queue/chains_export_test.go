@@ -15,7 +15,7 @@ import (
 func (d *Domain) Verify() (err error) {
 	for _, b := range d.All {
 		for _, q := range b.Family.Jobs.Queues().All {
-			err = cmp.Or(err, verifyChains(q), verifyLifts(q), verifyGate(q))
+			err = cmp.Or(err, verifyChains(q), verifyLifts(q), verifyGate(q), verifyWaiting(q))
 		}
 	}
 	return err
@@ -41,11 +41,18 @@ func verifyGate(q *backlog.Queue) error {
 }
 
 func compareInLine(a, b *backlog.Job) int {
-	return cmp.Or(cmp.Compare(b.Depth(), a.Depth()), cmp.Compare(a.JoinMs(), b.JoinMs()), cmp.Compare(a.ID, b.ID))
+	return cmp.Or(cmp.Compare(b.Depth(), a.Depth()), cmp.Compare(a.JoinMs(), b.JoinMs()),
+		cmp.Compare(placeID(a), placeID(b)), cmp.Compare(a.ID, b.ID))
 }
+
+func placeID(j *backlog.Job) uint64 { return cmp.Or(j.Extras().Stored().PlaceID, j.ID) }
 
 // holds reports whether a dead letter holds a job that is behind it in their group.
 func holds(dead, j *backlog.Job) bool {
+	marks := dead.Extras().Stored()
+	if marks.Superseded && marks.CompletedGroup == dead.Extras().Group || placeID(dead) == placeID(j) {
+		return false
+	}
 	if from := j.Extras().PassesFrom; from != 0 && from <= dead.ID && dead.ID < j.ID {
 		return false
 	}
@@ -53,7 +60,11 @@ func holds(dead, j *backlog.Job) bool {
 	if ofDead, _ := dead.Extras().Parent.Step(); isChild && dead.Extras().MayFail && parent.ID == ofDead.ID {
 		return false
 	}
-	return dead.Depth() == j.Depth() || dead.ID < j.ID && dead.JoinMs() <= j.JoinMs()-j.DelayMs
+	sentMs := j.JoinMs()
+	if !j.Placed() {
+		sentMs -= j.DelayMs
+	}
+	return dead.Depth() == j.Depth() || dead.ID < placeID(j) && dead.JoinMs() <= sentMs
 }
 
 func verifyChains(q *backlog.Queue) error {
@@ -78,7 +89,8 @@ func verifyChains(q *backlog.Queue) error {
 		if q.Policy().HoldOnDead && (state == backlog.Dead || state == backlog.Completing && x.DeadMs != 0) {
 			dead[x.Group] = append(dead[x.Group], j)
 		}
-		if state == backlog.Dead || state == backlog.Delayed && j.Position < j.ID || state == backlog.Storing && j.DelayMs > 0 ||
+		upcoming := state == backlog.Delayed && j.Position < j.ID || state == backlog.Storing && j.DelayMs > 0
+		if state == backlog.Dead || upcoming && !j.Placed() ||
 			x.Aside || (state == backlog.Settling || state == backlog.Completing) && !inChain(j) {
 			continue
 		}
@@ -184,6 +196,20 @@ func (d *Domain) DrainIDs() (ids []uint64) {
 func ReadyJobs(x *Mirror) (n uint64) {
 	for _, f := range field(x, "families").Seq2() {
 		n += field(f.Interface(), "Jobs").Interface().(*backlog.Backlog).Totals().Jobs[backlog.Ready]
+	}
+	return n
+}
+
+// MarkedJobs returns how many jobs have a field that only data format 14 can store.
+func MarkedJobs(d *Domain) (n int) {
+	for _, b := range d.All {
+		for _, q := range b.Family.Jobs.Queues().All {
+			for _, j := range q.Jobs().Scan {
+				if j.Extras().HasStored() {
+					n++
+				}
+			}
+		}
 	}
 	return n
 }

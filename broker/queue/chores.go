@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file carries out the chores of package flow, one slice in each critical section.
+// This file carries out the chores of package flow and those of superseded dead letters, one slice in each critical section.
 
 // choreSlicesMax limits the slices that are not done yet, so that the purge of many flows cannot fill the
 // store's queue.
@@ -23,7 +23,7 @@ const choreSlicesMax = 4
 
 // hasChores reports whether a slice can start. Until all rows are loaded, the chores are not true.
 func (f *family) hasChores() bool {
-	return f.Flows.HasChores() && !f.loading && f.choreSlices < choreSlicesMax
+	return (f.Flows.HasChores() || f.Jobs.Superseding()) && !f.loading && f.choreSlices < choreSlicesMax
 }
 
 // chores are those of one slice, which share a batch.
@@ -41,6 +41,9 @@ func (f *family) doChores() {
 		if step != nil {
 			room -= len(step.Jobs())
 		}
+	}
+	for room := bounds.StorageSliceMax; room > 0 && f.Jobs.Superseding(); {
+		room -= f.Jobs.SupersedeSlice(&c.batch)
 	}
 	within := store.Buffered
 	if len(c.failed)+len(c.removed)+len(c.steps)+len(c.revived) > 0 {
@@ -62,7 +65,7 @@ func (c *chores) add(f *family, chore flow.Chore, n *flow.Node, step *flow.Step)
 		}
 		c.fail(f, f.attempts.decide(n.Job, e))
 	case flow.Revive:
-		if n.Job.StartRevival(&c.batch) {
+		if !n.Job.Superseded() && n.Job.StartRevival(&c.batch) {
 			c.revived = append(c.revived, n.Job)
 		}
 	case flow.CloseAfter:

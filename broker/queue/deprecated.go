@@ -50,7 +50,7 @@ func (j *Job) Controlled() bool { return j.needs() != 0 }
 func (d *Domain) Retry(
 	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
 ) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, retrying(chosen))
+	return d.change(ctx, number, r, retrying(chosen, !chosen(0))) // no job has the id 0, so only "all" has it
 }
 
 // DropDead removes the chosen dead letters.

@@ -64,6 +64,7 @@ func (f *family) Init() {
 // install gives an index to a family that has had no request.
 func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
+	f.Jobs.Env.StoresMarks = func() bool { return f.domain.Stores(wire.CapJobStates) }
 	f.Matcher.Use(x.Jobs, x.Wheel)
 	f.Outbox = f.newOutbox()
 	f.ReportIndex()

@@ -60,6 +60,7 @@ func (f *family) skipOccurrence(j *backlog.Job) {
 	if next, found := j.Queue.Jobs().Get(j.Run().Occurrence); found && !next.Erased() {
 		c := &settlements{}
 		c.removed = append(c.removed, f.remove(&c.batch, next, ending{state: wire.QueueJobStateCancelled}))
+		j.SetReplaced(&c.batch, false)
 		c.submit(f)
 	}
 }

@@ -2,6 +2,8 @@ package queue
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -21,11 +23,12 @@ import (
 
 // Job is a valid job that is not sent yet. It may be sent any number of times.
 type Job struct {
-	value   []byte // as stored: the body, then the headers
-	options rows.Details
-	files   store.Files
-	runAtMs int64 // Unix time; 0 for none
-	replace bool
+	value    []byte // as stored: the body, then the headers
+	options  rows.Details
+	files    store.Files
+	runAtMs  int64 // Unix time; 0 for none
+	replace  bool
+	schedule uint64 // see SetSchedule
 
 	// These are for a job that is sent once, as a part of a flow.
 	after      *dependencies
@@ -75,10 +78,29 @@ func CheckReplace(replace bool, unique string) error {
 }
 
 // spares reports whether a replacement leaves the oldest job with its key to run first, as if that were
-// running. It does so only if it will stand behind that job anyway.
+// running. It does so only if it will stand behind that job anyway, and never in a pause.
 func (j *Job) spares(oldest *backlog.Job) bool {
 	own, other := j.options.Extras(), oldest.Extras()
-	return oldest.Overtaken() && own.Group == other.Group && own.Depth == other.Depth
+	if !oldest.Overtaken() || own.Group != other.Group || own.Depth != other.Depth {
+		return false
+	}
+	_, queuePaused := oldest.Queue.Pause("")
+	_, groupPaused := oldest.Queue.Pause(own.Group)
+	return !queuePaused && !groupPaused
+}
+
+// SetSchedule names the schedule that sends the job, so that it can take the place of that schedule's dead letter.
+func (j *Job) SetSchedule(route string) {
+	if x := j.options.Extras(); x.Group != "" && x.Unique != "" {
+		sum := sha256.Sum256([]byte(route))
+		j.schedule = binary.BigEndian.Uint64(sum[:])
+	}
+}
+
+// corrects reports whether the job does the work of a dead letter with its unique key. A plain send may be other work
+// for the same order.
+func (j *Job) corrects(dead *backlog.Job) bool {
+	return j.replace || j.schedule != 0 && j.schedule == dead.Extras().Stored().FromSchedule
 }
 
 // AuditReplace records that a request is about to cancel the jobs of a queue that have its unique key.

@@ -63,7 +63,7 @@ func (d *Domain) load(stored store.Reader) error {
 			f.Do(f.ReportIndex)
 			f.Do(func() { f.Jobs.StartLimiters(d.Store.CounterFloor()) })
 			f.Do(f.sweeper.Schedule)
-			f.Do(f.attempts.cancelSuperseded)
+			f.Do(f.attempts.cancelReplaced)
 		}
 	}
 	return d.loadOutboxes(stored, stored.Shows)
@@ -97,7 +97,7 @@ func (d *Domain) adopt(x *Mirror) error {
 			f.Jobs.StartLimiters(d.Store.CounterFloor())
 			f.Jobs.TakeReadied(func(*backlog.Queue) {}) // no worker waits yet
 			f.sweeper.Schedule()
-			f.attempts.cancelSuperseded()
+			f.attempts.cancelReplaced()
 		})
 	}
 	for number, skipped := range x.Skipped() {

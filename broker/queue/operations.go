@@ -24,12 +24,13 @@ type operation struct {
 	selects   func(*backlog.Job) bool // if set, it alone decides which jobs change
 	to        backlog.State           // ready, dead or gone; completing cancels, and delayed ends a delay
 	freeSlots bool                    // it leaves no stub, and removes stubs
+	named     bool                    // its dead letters were chosen by id, so it requeues superseded ones too
 	purges    bool                    // it then deletes the queue's records too
 }
 
 // retrying makes the chosen dead letters ready again.
-func retrying(chosen func(id uint64) bool) operation {
-	return operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Ready}
+func retrying(chosen func(id uint64) bool, named bool) operation {
+	return operation{table: (*backlog.Queue).DeadLetters, chosen: chosen, to: backlog.Ready, named: named}
 }
 
 // dropping removes the chosen dead letters.
@@ -166,6 +167,11 @@ func addChanged(total *adminapi.Changed, part adminapi.Changed) {
 	total.Count, total.Bytes = total.Count+part.Count, total.Bytes+part.Bytes
 	total.Skipped, total.Freed = total.Skipped+part.Skipped, total.Freed+part.Freed
 	total.SkippedBroken += part.SkippedBroken
+	total.SkippedSuperseded += part.SkippedSuperseded
+	total.Delayed += part.Delayed
+	if total.ReadyAt == "" || part.ReadyAt != "" && part.ReadyAt < total.ReadyAt { // these times sort as text
+		total.ReadyAt = part.ReadyAt
+	}
 }
 
 // walk is how far an operation has come in a queue. Removing goes from the newest job down,
@@ -233,10 +239,17 @@ func (w *walk) changeBatch(f *family) (changed adminapi.Changed, more bool) {
 		f.steerSlice(q, slice, w.to)
 	case w.to == backlog.Ready:
 		chosen := len(slice)
+		slice = slices.DeleteFunc(slice, w.passesOver)
+		changed.SkippedSuperseded = uint64(chosen - len(slice))
 		slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return f.staysDead(j) })
-		changed.SkippedBroken = uint64(chosen - len(slice))
+		changed.SkippedBroken = uint64(chosen-len(slice)) - changed.SkippedSuperseded
 		slice = w.revive(f, slice)
 		changed.Skipped = uint64(chosen - len(slice))
+		for _, j := range slice {
+			if j.DelayLeft() > 0 {
+				addChanged(&changed, adminapi.Changed{Delayed: 1, ReadyAt: domain.FormatMs(j.LastDueMs())})
+			}
+		}
 	default:
 		cancelled := func(j *backlog.Job) bool { return j.State() == backlog.Stub }
 		stubs := slices.DeleteFunc(slices.Clone(slice), func(j *backlog.Job) bool { return !cancelled(j) })
@@ -258,10 +271,13 @@ func (w *walk) finish(f *family, done func(error)) {
 	}
 }
 
+// passesOver reports whether requeueing leaves a dead letter because it is superseded.
+func (w *walk) passesOver(j *backlog.Job) bool { return !w.named && j.Superseded() }
+
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.
 func (w *walk) survey(slice []*backlog.Job, more bool) {
 	for _, j := range slice {
-		if key := j.Extras().Unique; key != "" {
+		if key := j.Extras().Unique; key != "" && !w.passesOver(j) {
 			w.newest[key] = max(w.newest[key], j.ID)
 		}
 	}

@@ -36,7 +36,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, view wire
 		}
 		answer := func(call peer.Call) {
 			var p page
-			f.Do(func() { p = pageOf(q, &req, s.Wants(wire.CapJobSteering)) })
+			f.Do(func() { p = pageOf(q, &req, s.Wants(wire.CapJobSteering), s.Wants(wire.CapJobStates)) })
 			if reply, corrupt := p.read(f); corrupt != nil {
 				f.ReplyCorrupt(s, call, corrupt.Name())
 			} else {
@@ -64,7 +64,7 @@ type pageItem struct {
 }
 
 // pageOf looks at no more than a slice of jobs.
-func pageOf(q *backlog.Queue, req *wire.QueuePeekRequest, withNames bool) (p page) {
+func pageOf(q *backlog.Queue, req *wire.QueuePeekRequest, withNames, withMarks bool) (p page) {
 	table, most := q.Jobs(), bounds.QueueBatchMax
 	if req.HasState && req.State == wire.QueueMessageStateDead {
 		table = q.DeadLetters()
@@ -94,6 +94,8 @@ func pageOf(q *backlog.Queue, req *wire.QueuePeekRequest, withNames bool) (p pag
 			if withNames {
 				addNames(&info, shown)
 			}
+			info.Superseded = withMarks && shown.Superseded()
+			info.HasSuperseded = info.Superseded
 			p.items = append(p.items, pageItem{state.SnapshotOf(j), info})
 		}
 		return true
@@ -151,6 +153,9 @@ func (p page) read(f *family) (value []byte, corrupt *state.Snapshot) {
 		}
 		if p.withNames {
 			size += namesBytes(item.Details)
+		}
+		if info.Superseded {
+			size += namesFrame // its item in another carrier is no larger
 		}
 		if size <= pageRoom && found && item.Details.LargeBody == 0 {
 			info.Body, info.HasBody = c.Body, true

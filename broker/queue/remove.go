@@ -96,6 +96,9 @@ func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	f.streamRemoval(batch, j, &e)
 	if x.completed {
 		f.Flows.Complete(batch, j, e.result) // first, so that a mirror never takes the job for cancelled
+		f.Jobs.Supersede(batch, j)
+	} else {
+		f.Jobs.PassPlace(batch, j)
 	}
 	x.recalled = j.State() == backlog.Reserved && !e.byHolder && !x.completed
 	leavesStub := j.State() == backlog.Reserved && !e.byHolder && !e.freeSlot && j.Exclusive()

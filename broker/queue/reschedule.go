@@ -138,9 +138,9 @@ func (d *Domain) DeadLetter(s peer.Session, call peer.Call, r pattern.Route, req
 	})
 }
 
-// bury adds the death of a waiting job. A retried dead letter is ready, so its due time must not lie ahead.
+// bury adds the death of a waiting job. A data format without marks cannot keep its time, so that must not lie ahead.
 func (c *settlements) bury(f *family, j *backlog.Job, reason string) {
-	if j.Upcoming() {
+	if j.Upcoming() && !f.Jobs.StoresMarks() {
 		f.Jobs.Retime(j, 0)
 	}
 	c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Buried, Reason: reason, NoRoom: c.noRoom}))

@@ -62,7 +62,9 @@ func TestOperatorsDeadLetterKeepsItsErrorAndCanBeRetried(t *testing.T) {
 	w.holds("failed dead 1 timeout", "new dead 0 an operator made it a dead letter", "later dead 0 obsolete")
 	w.session().send(grouped("last")...)
 	must(w.Queue().Retry(t.Context(), 1, routeOf(jobs), all))
-	w.session().take(9, "failed new later")
+	w.session().finishAll(9, "failed last")
+	w.Advance(time.Hour)
+	w.session().take(9, "later new")
 }
 
 func TestOnlyAWaitingJobCanBeSteered(t *testing.T) {
@@ -135,6 +137,7 @@ func TestNewJobCannotEscapeAHoldUnderAnyClock(t *testing.T) {
 		s := w.steerer()
 		s.configure(holdOnDead)
 		id := s.send(delayedBy(hourMs, grouped("a1")[0]))
+		w.Advance(time.Hour + timerSlack)
 		equal(t, s.makeDead(id, ""), 0)
 		w.stepWall(step)
 		s.send(grouped("a2")...)

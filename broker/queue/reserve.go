@@ -165,7 +165,7 @@ func (f *family) setAside(r *matching.Request, j *backlog.Job, now clock.Instant
 		f.attempts.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
 	case f.Jobs.UnconfirmedTooOften(j): // its last count arrived while another outcome was being stored
 		f.attempts.end(j, outcome.Event{Kind: outcome.Unconfirmed})
-	case j.HasSuccessor() && !j.Overtaken(): // after a start, before cancelSuperseded has reached it
+	case j.HasSuccessor() && !j.Overtaken(): // after a start, before cancelReplaced has reached it
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
 	case f.Jobs.BlockEarly(j):
 	case r.Terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && r.Worker.Held.HasSuspect():

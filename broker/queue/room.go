@@ -41,13 +41,15 @@ func (j *Job) growth() growth {
 type plan struct {
 	completed  map[*backlog.Job]bool    // by the same commit
 	uniqueKeys map[[2]string]plannedKey // by path and name
+	groups     map[groupOfQueue]int64   // the growth of those with a limit
 	duplicates int64
 	storable   wire.Capabilities // those that the data format is known to allow
 }
 
 type plannedKey struct {
 	taken       bool
-	replaceable growth // of the jobs that replace would cancel
+	replaceable growth   // of the jobs that replace would cancel
+	groups      []string // of the waiting ones among them, if groups have a limit
 }
 
 // add returns the growth by the next jobs. With first, it includes the queue itself if that is new.
@@ -60,6 +62,7 @@ func (p *plan) add(f *family, r pattern.Route, jobs []Job, first bool) (g growth
 		g.bucket = g.bucket || q.NeedsBucket(jobs[i].options.Extras().Group)
 		if job := &jobs[i]; job.options.Extras().Unique == "" {
 			g = g.plus(job.growth())
+			p.growGroup(q, job.limitedGroup(), 1)
 		} else {
 			g = g.plus(p.addUnique(q, r.Path(), job))
 		}
@@ -72,11 +75,14 @@ func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
 	name := [2]string{path, job.options.Extras().Unique}
 	k, planned := p.uniqueKeys[name]
 	for _, j := range q.Owners(name[1]) {
-		if !planned && !p.completed[j] {
+		if !planned && !p.completed[j] && (job.replace || !j.Replaced()) {
 			spared := !k.taken && job.spares(j)
 			k.taken = true
 			if j.State() != backlog.Reserved && !spared {
 				k.replaceable = k.replaceable.plus(growthOf(j))
+				if q.Policy().GroupMaxWaiting > 0 && j.State().CountsAsWaiting() {
+					k.groups = append(k.groups, j.Extras().Group)
+				}
 			}
 		}
 	}
@@ -89,7 +95,7 @@ func (p *plan) addUnique(q *backlog.Queue, path string, job *Job) growth {
 	}
 	own := job.growth()
 	own.unique = true
-	p.uniqueKeys[name] = plannedKey{true, own}
+	p.uniqueKeys[name] = plannedKey{true, own, p.replaceInGroups(q, k.groups, job)}
 	return own.less(k.replaceable)
 }
 

@@ -127,7 +127,7 @@ func (d *Domain) send(
 			f.answerResend(f.Hold(s, call), v.Receipt, within)
 			return
 		}
-		if rejection := f.checkSend(r, jobs, v); rejection != nil {
+		if rejection := cmp.Or(f.checkSend(r, jobs, v), f.checkGroups(r, jobs)); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
@@ -246,7 +246,7 @@ func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key 
 		if job.options.Extras().KeepIsDefault && !f.domain.Stores(wire.CapJobEndings) {
 			job = job.withKeepResolved(q.Policy())
 		}
-		original, replaced := s.makeWay(f, batch, q, job)
+		original, arrival := s.makeWay(f, batch, q, job)
 		if original != nil {
 			s.Duplicates = append(s.Duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.ID})
 			continue
@@ -256,7 +256,11 @@ func (f *family) writeSend(batch *store.Batch, r pattern.Route, jobs []Job, key 
 			first = backlog.Delayed
 		}
 		if j.Chained() {
-			q.Arrange(j, backlog.Arrival{Replaced: replaced, RunAt: job.runAtMs > 0, StoresShift: f.domain.Stores(wire.CapJobEndings)})
+			arrival.RunAt, arrival.StoresShift = job.runAtMs > 0, f.domain.Stores(wire.CapJobEndings)
+			if job.schedule != 0 && f.Jobs.StoresMarks() {
+				j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.FromSchedule = job.schedule })
+			}
+			q.Arrange(j, arrival)
 		}
 		if job.after != nil {
 			j.WaitAfter(flow.After, job.after.jobs, job.after.allowFailure, job.after.firstID)
@@ -286,27 +290,38 @@ const (
 )
 
 // makeWay applies a job's unique key, just before the job would be stored. It returns the job that
-// makes it a duplicate, or else adds the cancellation of those that it replaces, and returns the
-// one whose position is free.
-func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original, replaced *backlog.Job) {
-	owners := q.Owners(job.options.Extras().Unique)
-	if len(owners) > 0 && !job.replace {
+// makes it a duplicate. Otherwise it adds the cancellations or the marks of those that it replaces, and returns
+// whose position and place it inherits.
+func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original *backlog.Job, a backlog.Arrival) {
+	key := job.options.Extras().Unique
+	if key == "" {
+		return nil, a
+	}
+	if original = q.Original(key); original != nil && !job.replace {
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueDuplicate).Inc()
-		return owners[len(owners)-1], nil
+		return original, a
 	}
-	if len(owners) > 0 && job.spares(owners[0]) {
-		owners = owners[1:]
+	if dead := q.DeadToCorrect(key); dead != nil && job.corrects(dead) {
+		a.Failed = dead
 	}
-	for _, j := range slices.Clone(owners) {
+	if !job.replace {
+		return nil, a
+	}
+	for i, j := range slices.Clone(q.Owners(key)) {
+		if j.State() == backlog.Reserved || i == 0 && job.spares(j) {
+			j.SetReplaced(batch, true)
+			continue
+		}
 		if j.HasPosition() {
-			replaced = j
+			a.Replaced = j
 		}
-		if j.State() != backlog.Reserved {
-			f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-			s.replaced = append(s.replaced, f.remove(batch, j, ending{state: wire.QueueJobStateCancelled}))
+		if a.Failed == nil && j.Failed() {
+			a.Failed = j
 		}
+		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+		s.replaced = append(s.replaced, f.remove(batch, j, ending{state: wire.QueueJobStateCancelled}))
 	}
-	return nil, replaced
+	return nil, a
 }
 
 // publish makes the jobs visible, whose batch is durable. The step ends with announce.

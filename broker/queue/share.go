@@ -121,6 +121,7 @@ func (s *Share) Check() *domain.Rejection {
 		queues[p.route.Path()], total = queues[p.route.Path()].less(freed), total.less(freed)
 		if p.job.Chained() {
 			plan.completed[p.job] = true
+			plan.growGroup(p.job.Queue, p.job.Extras().Group, -1) // or a full group's first job could never complete
 		}
 	}
 	if rejection := s.checkSteps(f); rejection != nil {
@@ -147,7 +148,7 @@ func (s *Share) Check() *domain.Rejection {
 		}
 		queues[p.route.Path()] = g
 	}
-	return nil
+	return s.checkGroups(f, &plan)
 }
 
 // Completes reports whether the share has a completion.

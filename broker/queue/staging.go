@@ -44,6 +44,9 @@ func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool
 	if job.replace && slices.ContainsFunc(f.Jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.hasBegunFlow) {
 		job.replace = false
 	}
+	if rejection := f.checkGroups(r, []Job{job}); rejection != nil {
+		return false, groupFullError(rejection.Text)
+	}
 	stored, err = s.add(batch, r, []Job{job})
 	if stored && job.replace {
 		noteOccurrence(s.sent[len(s.sent)-1].last)
@@ -52,7 +55,7 @@ func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool
 }
 
 // AddFirst is Add for as many of the first jobs as there is room for, and returns their number. The
-// error concerns the next one.
+// error concerns the next one. It ignores group_max_waiting, because the caller limits its groups (S-98).
 func (s *Staging) AddFirst(batch *store.Batch, r pattern.Route, jobs []Job) (added int, err error) {
 	for n := len(jobs); added < len(jobs); n = min(n, len(jobs)-added) {
 		switch _, err := s.add(batch, r, jobs[added:added+n]); {

@@ -129,6 +129,7 @@ func TestJobOvertakesOnlyOnceItsPriorityIsDurable(t *testing.T) {
 
 func TestOperatorsDeadLetterIsInvisibleUntilItIsDurable(t *testing.T) {
 	w, id := steerable(t)
+	w.Advance(time.Second) // from then on, ready jobs wait for a worker
 	before, waiter := w.adminView(), w.session().beginWait(id+2, 100)
 	w.Stall()
 	w.steerer().request(wire.TypeQueueDeadLetter, &wire.QueueDeadLetterRequest{Route: jobs, MessageID: id + 2})

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"errors"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -22,13 +23,20 @@ const retryEvery = time.Second
 // pass is a walk that turns the occurrences of definitions with a queue into jobs. It writes one batch at a time.
 type pass struct {
 	cadence  *cadence
-	from     string          // path
-	writing  bool            // the next slice waits for a batch
-	full     map[string]bool // paths of the queues that had no room; the pass does not try them again
-	reason   string          // the limit that one of them has reached
+	from     string               // path
+	writing  bool                 // the next slice waits for a batch
+	full     map[string]bool      // paths of the queues that had no room; the pass does not try them again
+	crowded  map[*definition]bool // those whose group had no room, likewise
+	reason   string               // the limit that one of them has reached
 	missed   int64
 	overlaps int64 // occurrences whose job was a duplicate
 }
+
+// skips reports whether the pass has found no room for a definition's job.
+func (p *pass) skips(def *definition) bool { return p.full[def.target.queue.Path()] || p.crowded[def] }
+
+// lackedRoom reports whether that holds for any definition.
+func (p *pass) lackedRoom() bool { return len(p.full)+len(p.crowded) > 0 }
 
 // slice is the work of one batch.
 type slice struct {
@@ -63,7 +71,7 @@ func (f *family) serveJobs(c *cadence, now clock.Instant, present second) {
 		return
 	}
 	if c.pass == nil {
-		c.pass, c.retryAt = &pass{cadence: c, full: map[string]bool{}}, clock.Never
+		c.pass, c.retryAt = &pass{cadence: c, full: map[string]bool{}, crowded: map[*definition]bool{}}, clock.Never
 	}
 	p := c.pass
 	p.writing = true
@@ -99,7 +107,7 @@ func (f *family) collect(p *pass, present second) (s slice) {
 			st.missed = def.applyPolicy(present, f.Limits.ScheduleCatchUpMax)
 			work += min(st.missed, 1) * t.owed // finding the oldest of them
 		}
-		for at := t.after; int64(len(st.due)) < t.owed && !p.full[t.queue.Path()]; {
+		for at := t.after; int64(len(st.due)) < t.owed && !p.skips(def); {
 			if len(st.due) > 0 && !hasRoom() { // the next slice continues with this definition
 				s.more = true
 				break
@@ -149,7 +157,7 @@ func (f *family) write(p *pass, s slice) {
 		f.metrics.MissedTotal.Add(float64(missed + overlaps))
 		p.writing, p.missed, p.overlaps = false, p.missed+missed, p.overlaps+overlaps
 		if !s.more {
-			f.endPass(p, len(p.full) > 0)
+			f.endPass(p, p.lackedRoom())
 		}
 	}
 	var batch store.Batch
@@ -173,15 +181,19 @@ func (f *family) write(p *pass, s slice) {
 	}
 }
 
-// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences.
+// addJobs adds the jobs of a step to a batch until its queue or group is full, and claims their occurrences.
 // One whose job is a duplicate counts as missed (H-21).
 func (st step) addJobs(p *pass, staging *queue.Staging, batch *store.Batch) (added, duplicates int64) {
 	def, t := st.def, st.def.target
 	for _, due := range st.due {
-		if p.full[t.queue.Path()] {
+		if p.skips(def) {
 			break
 		}
 		stored, err := staging.Add(batch, t.queue, def.job(due))
+		if errors.Is(err, queue.ErrGroupFull) {
+			p.crowded[def], p.reason = true, err.Error()
+			break
+		}
 		if err != nil {
 			p.full[t.queue.Path()], p.reason = true, err.Error()
 			break
@@ -207,6 +219,7 @@ func (d *definition) job(due second) queue.Job {
 	if err != nil {
 		panic("schedule: a definition within schedule_entry_bytes_max does not fit a message: " + err.Error())
 	}
+	job.SetSchedule(d.Route)
 	return job
 }
 
@@ -219,8 +232,9 @@ func (f *family) endPass(p *pass, retry bool) {
 	}
 	f.reportMissed(c, p.missed, "no_job")
 	f.reportMissed(c, p.overlaps, "overlap")
-	if len(p.full) > 0 && f.warnedFull != f.minutes.passed {
+	if p.lackedRoom() && f.warnedFull != f.minutes.passed {
 		f.warnedFull = f.minutes.passed
-		f.Log.Warn("schedules wait for a full queue", "family", f.Number, "queues", len(p.full), "reason", p.reason)
+		f.Log.Warn("schedules wait for a full queue", "family", f.Number, "queues", len(p.full), "reason", p.reason,
+			"in_full_groups", len(p.crowded))
 	}
 }

@@ -34,6 +34,8 @@ type Env struct {
 	Clock  clock.Clock
 	// HighestID returns an id that no present job exceeds, and every later one does.
 	HighestID func() uint64
+	// StoresMarks reports whether the data format has places and marks (queue-states.md). A mirror has none.
+	StoresMarks func() bool
 	// Mirror is set on a follower, which cannot know whose turn it is.
 	Mirror bool
 }
@@ -80,6 +82,7 @@ type Backlog struct {
 	unconfirmed map[*Job]unconfirmedRetries
 	room        *roomLines // nil while no job waits for room
 	replaced    Jobs       // that have had a successor since they took their unique key
+	superseding Jobs       // the dead letters with the mark supersedes_older
 
 	urgent, deferred []*limiter                        // whose rows may be out of date
 	loaded           btree.Map[string, *rows.Throttle] // by key, until StartLimiters
@@ -95,6 +98,9 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 		unsynced: map[*Queue]*unsynced{},
 	}
 }
+
+// StoresMarks reports whether rows may get places and marks.
+func (b *Backlog) StoresMarks() bool { return b.Env.StoresMarks != nil && b.Env.StoresMarks() }
 
 // Totals returns the family's counts, which must not be changed.
 func (b *Backlog) Totals() *Totals { return &b.totals }
@@ -188,6 +194,7 @@ func (b *Backlog) Load(row rows.Job, now clock.Instant, wall time.Time) *Job {
 		d.Expiry = until(time.UnixMilli(j.SentMs()).Add(lifetime), lifetime)
 	}
 	q.insert(j)
+	q.countWaiting(j, Gone, Storing)
 	switch {
 	case to.Held():
 		j.At, j.terms = now.Add(domain.Ms(d.HoldMs)), outcome.EndsWithSettle
@@ -196,7 +203,7 @@ func (b *Backlog) Load(row rows.Job, now clock.Instant, wall time.Time) *Job {
 	case d.Expired(now):
 		to = Delayed // out of reach until its timer makes it a dead letter: a start writes nothing
 	case to == Delayed && !j.requeued(&d):
-		j.At = until(time.UnixMilli(j.JoinMs()), domain.Ms(d.DelayMs))
+		j.At = until(time.UnixMilli(j.ownJoinMs()), domain.Ms(d.DelayMs))
 		if j.At <= now {
 			to = Ready
 		}

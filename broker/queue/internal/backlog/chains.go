@@ -16,7 +16,7 @@ import (
 // blocked. All this follows from the rows, so it is never stored, and move keeps it true in both
 // directions.
 type chain struct {
-	name            string
+	waitingCount             // its name, and the waiting jobs of a group
 	running, others sequence // a running job is reserved or a stub
 
 	owners []*Job // of a unique key: the jobs that have taken it, whether or not they are due
@@ -52,6 +52,7 @@ func (q *Queue) ownChains() *chains {
 		q.chains = &chains{
 			groups: map[string]*chain{}, unique: map[string]*chain{},
 			upcoming: btree.NewBTreeGOptions(dueBefore, btree.Options{NoLocks: true}),
+			waiting:  waitingCounts{apart: map[string]*waitingCount{}},
 			aside:    btree.NewBTreeGOptions(dueBefore, btree.Options{NoLocks: true}),
 		}
 	}
@@ -62,7 +63,7 @@ func (q *Queue) ownChains() *chains {
 func chainOf(byName map[string]*chain, name string) *chain {
 	c := byName[name]
 	if c == nil && name != "" {
-		c = &chain{name: name}
+		c = &chain{waitingCount: waitingCount{name: name}}
 		byName[name] = c
 	}
 	return c
@@ -91,7 +92,7 @@ func (c *chain) place(j *Job, to State, d *rows.Details) (headLeft bool) {
 	case to == Dead, to == Gone:
 		next, behindRunning := c.others.At(0), c.running.Len() > 0 && j.token == 0
 		return waited && !behindRunning && (next == nil || aheadInChain(j, next))
-	case to == Storing && d.DelayMs > 0, to == Delayed && !j.requeued(d): // it is not due yet
+	case (to == Storing && d.DelayMs > 0 || to == Delayed) && j.joinsLater(d): // it is not due yet
 	case d.Extras().Aside: // see WaitAfter
 	case (to == Settling || to == Completing) && !ran && !waited: // it ends without ever holding up another
 	default:
@@ -137,7 +138,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	unique.place(j, to, d)
 	switch {
 	case group == nil:
-	case to == Delayed && !j.requeued(d) && !d.Expired(b.Env.Clock.Now()):
+	case to == Delayed && j.joinsLater(d) && !d.Expired(b.Env.Clock.Now()):
 		t.upcoming.Set(j)
 	case j.state == Delayed:
 		t.upcoming.Delete(j)
@@ -147,7 +148,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	} else if x.Aside {
 		t.aside.Delete(j)
 	}
-	holdChanged := t.trackDead(j, to) && q.Policy().HoldOnDead
+	holdChanged := t.trackDead(j, to, d) && q.Policy().HoldOnDead
 	if to == Ready && !q.atFront(j) {
 		to = Blocked
 	}
@@ -160,6 +161,7 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	if holdChanged || q.paces() {
 		q.refreshGroup(group)
 	}
+	t.waiting.rehome(group)
 	dropIfEmpty(t.groups, group)
 	dropIfEmpty(t.unique, unique)
 }
@@ -262,6 +264,9 @@ func (q *Queue) takeUniqueKey(j *Job) {
 		slices.SortFunc(c.owners, func(a, b *Job) int { return cmp.Compare(a.ID, b.ID) })
 		for _, older := range c.owners[:len(c.owners)-1] {
 			q.backlog.replaced.Set(older.ID, older)
+		}
+		if j.Replaced() {
+			q.backlog.replaced.Set(j.ID, j)
 		}
 	}
 }

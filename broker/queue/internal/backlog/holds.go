@@ -35,7 +35,7 @@ func (q *Queue) lastHoldMs(group string) (joinMs int64) {
 	for depth := range int(q.chains.deepest) + 1 {
 		end := deadLetter{name: group, depth: uint8(depth), joinMs: math.MaxInt64}
 		q.chains.deadInGroups.Descend(end, func(last deadLetter) bool {
-			if last.name == group {
+			if last.name == group { // of the class holding
 				joinMs = max(joinMs, last.joinMs)
 			}
 			return false
@@ -51,24 +51,29 @@ func (q *Queue) deadBefore(j *Job) (dead *Job) {
 		return nil
 	}
 	for depth := int(q.chains.deepest); dead == nil && depth >= int(j.Depth()); depth-- {
-		dead = q.chains.deadOfDepthBefore(j, uint8(depth))
+		dead = q.chains.deadOfDepthBefore(j, holding, uint8(depth))
+		if dead == nil {
+			dead = q.chains.deadOfDepthBefore(j, notYetDue, uint8(depth))
+		}
 	}
 	return dead
 }
 
-// deadOfDepthBefore is deadBefore among the dead letters of one depth. A deeper one holds only the jobs
+// deadOfDepthBefore is deadBefore among the dead letters of one class and depth. A deeper one holds only the jobs
 // that were sent after it was due, which excludes its ancestors and the jobs that wait for those.
-func (t *chains) deadOfDepthBefore(j *Job, depth uint8) (dead *Job) {
-	group, deeper := j.Extras().Group, depth > j.Depth()
-	end := deadLetter{name: group, depth: depth, joinMs: j.JoinMs(), id: j.ID}
-	if deeper {
+func (t *chains) deadOfDepthBefore(j *Job, class deadClass, depth uint8) (dead *Job) {
+	deeper := depth > j.Depth()
+	start := deadLetter{name: j.Extras().Group, class: class, depth: depth, joinMs: math.MinInt64}
+	end := start
+	end.joinMs, end.placeID = j.place()
+	if deeper && !j.Placed() {
 		end.joinMs -= j.DelayMs
 	}
-	t.deadInGroups.Ascend(deadLetter{name: group, depth: depth, joinMs: math.MinInt64}, func(x deadLetter) bool {
+	t.deadInGroups.Ascend(start, func(x deadLetter) bool {
 		if !x.before(end) {
 			return false
 		}
-		if !j.passes(x.job) && (!deeper || x.id < j.ID) {
+		if !j.passes(x.job) && (!deeper || x.id < end.placeID) {
 			dead = x.job
 		}
 		return dead == nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
-	"github.com/fitzwire/fitz/broker/store"
 )
 
 // insert puts a job into the queue as Storing.
@@ -15,7 +14,6 @@ func (q *Queue) insert(j *Job) {
 	q.stats.Jobs[Storing]++
 	q.backlog.totals.Jobs[Storing]++
 	q.chargeJob(j, 1)
-	q.countWaiting(j, Gone, Storing)
 	q.takeUniqueKey(j) // which a loaded dead letter or stub releases at once
 }
 
@@ -25,14 +23,15 @@ func (q *Queue) Add(j *Job) {
 	if !j.Chained() {
 		return
 	}
+	defer q.countWaiting(j, Gone, Storing) // in its chain, if it gets one
 	t, x := q.ownChains(), j.Extras()
 	chainOf(t.unique, x.Unique).place(j, Storing, j.Details)
-	if j.DelayMs > 0 || x.Aside {
+	if j.DelayMs > 0 && !j.Placed() || x.Aside {
 		return
 	}
 	group := chainOf(t.groups, x.Group)
 	group.place(j, Storing, j.Details)
-	if x.Depth > 0 { // any other job goes last, and displaces none
+	if x.Depth > 0 || j.Placed() { // any other job goes last, and displaces none
 		q.backlog.refreshFront(group, q.groupWidth())
 		q.relist(group)
 	}
@@ -192,7 +191,7 @@ func (b *Backlog) last(before *rows.Details) *rows.Details {
 
 // Requeued returns details that put a job behind all that are ready when a delay ends.
 func (b *Backlog) Requeued(before *rows.Details, delay time.Duration) *rows.Details {
-	d, c := b.last(before), b.Env.Clock
+	d, c := b.last(withChosenTime(before, false)), b.Env.Clock
 	d.Woken = false
 	d.ReadyMs, d.HoldMs = rows.DueMs(clock.Latest(c, c.Wall()), delay), delay.Milliseconds()
 	return d
@@ -235,53 +234,4 @@ func (b *Backlog) makeDue(j *Job) {
 		d = b.last(d)
 	}
 	b.makeReady(j, d)
-}
-
-// StartRevival adds the requeueing of a dead letter to a batch, and reports false if another job has
-// its unique key. Until Revive it is what it was (ST-04).
-func (j *Job) StartRevival(batch *store.Batch) bool {
-	if len(j.Queue.Owners(j.Extras().Unique)) > 0 {
-		return false
-	}
-	j.Queue.takeUniqueKey(j)
-	j.reviving = true
-	to, _ := j.revivedState()
-	j.Save(batch, to, j.revived())
-	return true
-}
-
-// revivedState returns the state of a requeued dead letter, and the end of its delay. One that died of its
-// step before it was due must not run early.
-func (j *Job) revivedState() (State, clock.Instant) {
-	if b := j.Queue.backlog; j.Extras().DeadOfStep && j.Extras().Aside {
-		if left := min(b.wallLeft(j), time.Duration(j.DelayMs)*time.Millisecond); left > 0 {
-			return Delayed, b.Env.Clock.Now().Add(left)
-		}
-	}
-	return Ready, 0
-}
-
-// Revive follows the batch of StartRevival.
-func (b *Backlog) Revive(j *Job) {
-	j.reviving = false
-	if j.state == Dead { // unless a late success or a replace has overtaken the operator
-		to, until := j.revivedState()
-		b.Return(j, to, j.revived(), until)
-	}
-}
-
-// revived returns the details of a requeued dead letter: at its original position, without
-// attempts, losses and lifetime. It still awaits its step.
-func (j *Job) revived() *rows.Details {
-	next := rows.Details{
-		DelayMs: j.DelayMs, MaxAttempts: j.MaxAttempts, Priority: j.Priority, HeaderBytes: j.HeaderBytes,
-		ReasonBytes: j.ReasonBytes, Cause: j.Cause, LargeBody: j.LargeBody, Attached: j.Attached,
-	}
-	x := *j.Extras()
-	if x.DeadOfStep { // its last error was about another job
-		next.ReasonBytes, next.Cause = 0, rows.NoCause
-	}
-	x.DeadMs, x.Turn, x.Undecodable, x.WaitedMs, x.DeadOfStep = 0, 0, 0, 0, false
-	next.SetExtras(x)
-	return rows.Share(next)
 }

@@ -1,79 +1,15 @@
 package backlog
 
 import (
-	"cmp"
-	"math"
-
 	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// This file finds jobs by their group or unique key, including the dead letters, which are in no chain.
+// This file finds jobs by their group or unique key, including the dead letters.
 
-// deadLetter is an entry of chains.deadInGroups or chains.deadWithKeys.
-type deadLetter struct {
-	name   string
-	depth  uint8 // 0 for a unique key
-	joinMs int64 // likewise
-	id     uint64
-	job    *Job
-}
-
-// before orders dead letters by name, and then as compareInChain does.
-func (a deadLetter) before(b deadLetter) bool {
-	return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(b.depth, a.depth), cmp.Compare(a.joinMs, b.joinMs),
-		cmp.Compare(a.id, b.id)) < 0
-}
-
-func newDeadIndex() *btree.BTreeG[deadLetter] {
-	return btree.NewBTreeGOptions(deadLetter.before, btree.Options{NoLocks: true})
-}
-
-// trackDead precedes the move of a job, and reports whether the hold on its group may have changed. A
-// dropped one stays until that is durable, because a crash would bring it back after its successors.
-func (t *chains) trackDead(j *Job, to State) (holdChanged bool) {
-	leaves := t.deadInGroups != nil && to != Completing && (j.state == Dead || j.state == Completing)
-	if to != Dead && !leaves {
-		return false
-	}
-	if t.deadInGroups == nil {
-		t.deadInGroups, t.deadWithKeys = newDeadIndex(), newDeadIndex()
-	}
-	x, change := j.Extras(), (*btree.BTreeG[deadLetter]).Delete
-	if to == Dead {
-		change = (*btree.BTreeG[deadLetter]).Set
-	}
-	if x.Unique != "" {
-		change(t.deadWithKeys, deadLetter{x.Unique, 0, 0, j.ID, j})
-	}
-	if x.Group == "" {
-		return false
-	}
-	before := t.firstDead(x.Group)
-	change(t.deadInGroups, deadLetter{x.Group, x.Depth, j.JoinMs(), j.ID, j})
-	return t.firstDead(x.Group) != before || t.unevenHolds()
-}
-
-// scanDead visits the dead letters of a group in its order.
-func (t *chains) scanDead(group string, visit func(*Job) bool) {
-	if t.deadInGroups != nil {
-		t.deadInGroups.Ascend(deadLetter{name: group, depth: math.MaxUint8}, func(x deadLetter) bool {
-			return x.name == group && visit(x.job)
-		})
-	}
-}
-
-func (t *chains) firstDead(group string) (first *Job) {
-	t.scanDead(group, func(j *Job) bool {
-		first = j
-		return false
-	})
-	return first
-}
-
-// FindUnique returns the newest unfinished job with a unique key, or else the newest such dead letter, or
-// nil. A job counts until its end is durable. q may be nil.
+// FindUnique returns the newest unfinished job with a unique key, or else the newest such dead letter that is
+// not superseded, or nil. A job counts until its end is durable. q may be nil.
 func (q *Queue) FindUnique(key string) (newest *Job) {
 	if q == nil || q.chains == nil {
 		return nil
@@ -90,13 +26,8 @@ func (q *Queue) FindUnique(key string) (newest *Job) {
 		}
 		c.others.scan(consider)
 	}
-	if dead := q.chains.deadWithKeys; newest == nil && dead != nil {
-		dead.Descend(deadLetter{name: key, id: math.MaxUint64}, func(x deadLetter) bool {
-			if x.name == key {
-				newest = x.job
-			}
-			return false
-		})
+	if newest == nil {
+		return q.newestDead(key)
 	}
 	return newest
 }
@@ -136,7 +67,7 @@ func (q *Queue) JobsAround(group string) *Jobs {
 	for _, outside := range [...]*btree.BTreeG[*Job]{t.upcoming, t.aside} {
 		outside.Ascend(startOfGroup(group), func(j *Job) bool { return j.Extras().Group == group && add(j) })
 	}
-	t.scanDead(group, add)
+	t.scanDead(group, func(x deadLetter) bool { return add(x.job) })
 	if found.Len() > bounds.StorageSliceMax {
 		return &q.jobs
 	}

@@ -17,11 +17,18 @@ import (
 // time, unless the wall clock was set back: then it is shifted, so that the chain's time stands still.
 
 // JoinMs returns the Unix time that orders the job in its group and unique key.
-func (j *Job) JoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
+func (j *Job) JoinMs() int64 {
+	joinMs, _ := j.place()
+	return joinMs
+}
+
+// ownJoinMs is JoinMs of a job that has not taken the place of another.
+func (j *Job) ownJoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
 
 // Arrival is what Arrange must know of a send.
 type Arrival struct {
 	Replaced    *Job // that the new job has cancelled while it had a position, or nil
+	Failed      *Job // whose place the new job may take, or nil
 	RunAt       bool // its delay was given as a time
 	StoresShift bool // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
 }
@@ -46,6 +53,9 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 		}
 	}
 	d.SetExtras(x)
+	if q.mayTakePlace(j, a.Failed) {
+		j.Details = atPlaceOf(a.Failed, d)
+	}
 }
 
 // HasPosition reports whether the job has a position for its replacement: it is due, or has inherited
@@ -170,9 +180,9 @@ func delayedBefore(j *Job) (earlier *Job) {
 	return earlier
 }
 
-// wallLeft returns how long the wall clock still takes to reach a job's JoinMs.
+// wallLeft returns how long the wall clock still takes to reach the time at which a job is first due.
 func (b *Backlog) wallLeft(j *Job) time.Duration {
-	return domain.Ms(j.JoinMs() - clock.Reached(b.Env.Clock, b.Env.Clock.Wall()).UnixMilli())
+	return domain.Ms(j.ownJoinMs() - clock.Reached(b.Env.Clock, b.Env.Clock.Wall()).UnixMilli())
 }
 
 // overdueBefore returns delayedBefore if that job's time has come, or else nil. Timers of the same time

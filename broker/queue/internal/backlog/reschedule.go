@@ -31,7 +31,8 @@ func (b *Backlog) Reschedule(batch *store.Batch, j *Job, delay time.Duration) {
 			b.makeDue(j)
 		}
 	case delay > 0:
-		b.Return(j, Delayed, b.Requeued(j.Details, delay), b.Env.Clock.Now().Add(delay))
+		d := withChosenTime(b.Requeued(j.Details, delay), b.StoresMarks())
+		b.Return(j, Delayed, d, b.Env.Clock.Now().Add(delay))
 	case j.state == Delayed:
 		b.makeReady(j, b.Requeued(j.Details, 0))
 	default: // it is due, and keeps its position
@@ -67,10 +68,10 @@ func (b *Backlog) SetPriority(batch *store.Batch, j *Job, priority int8) {
 
 // waitingState returns the stored state of a job that waits.
 func (j *Job) waitingState() State {
-	if j.state == Blocked || j.state == Suspended {
-		return Ready
+	if j.state == Delayed || j.state == Storing && j.DelayMs > 0 {
+		return Delayed
 	}
-	return j.state
+	return Ready
 }
 
 func (j *Job) saveWaiting(batch *store.Batch) { j.Save(batch, j.waitingState(), j.Details) }

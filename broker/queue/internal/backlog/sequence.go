@@ -25,7 +25,13 @@ func compareInChain(a, b *Job) int {
 
 // compareJoins is the order in which jobs join their chains.
 func compareJoins(a, b *Job) int {
-	return cmp.Or(cmp.Compare(a.JoinMs(), b.JoinMs()), cmp.Compare(a.ID, b.ID))
+	return cmp.Or(comparePlaces(a, b), cmp.Compare(a.ID, b.ID))
+}
+
+func comparePlaces(a, b *Job) int {
+	aMs, aID := a.place()
+	bMs, bID := b.place()
+	return cmp.Or(cmp.Compare(aMs, bMs), cmp.Compare(aID, bID))
 }
 
 func aheadInChain(a, b *Job) bool { return compareInChain(a, b) < 0 }

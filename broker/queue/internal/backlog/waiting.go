@@ -77,6 +77,8 @@ func (j *Job) Blocker() Blocker {
 		return Blocker{by, group.name, true, q.backlog.Env.Clock.Now().Sub(group.since), cause}
 	}
 	switch dead := q.deadBefore(j); {
+	case dead != nil && group.head().Placed() && q.deadBefore(group.head()) == nil: // its correction is on the way
+		return inGroup(group.head(), BehindJob)
 	case dead != nil:
 		return inGroup(dead, BehindDeadLetter)
 	case group != nil && (group.cause == GroupPaused || group.cause == GroupRate || group.cause == BehindSuspended):

@@ -24,10 +24,12 @@ func (f *Family) LookUp(r pattern.Route, id uint64, removed bool) (whole wire.Qu
 	return f.Stored.WithLastError(found)
 }
 
-// RecordOf returns a job as GET reports it, with its place in a flow.
+// RecordOf returns a job as GET reports it, with its place in a flow and why it waits.
 func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
 	j = j.Shown()
 	r := j.Record()
+	r.Waits, r.Superseded = f.WaitsOf(j), j.Superseded()
+	r.HasWaits, r.HasSuperseded = len(r.Waits) > 0, r.Superseded
 	r.Depth, r.HasDepth = uint32(j.Depth()), j.Depth() > 0
 	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""
 	if p, isChild := j.Extras().Parent.Step(); isChild {

@@ -39,6 +39,9 @@ func (g *Gate) Hold(until clock.Instant) { g.heldUntil = until }
 // Holds reports whether exclusive jobs wait.
 func (g *Gate) Holds() bool { return g.heldUntil > 0 }
 
+// HeldUntil returns the instant of Hold, or 0 once it has passed.
+func (g *Gate) HeldUntil() clock.Instant { return g.heldUntil }
+
 // Update opens or closes the gate, and returns when time alone may change it, or clock.Never.
 func (g *Gate) Update(running uint64, now clock.Instant) (next clock.Instant) {
 	if g.heldUntil <= now {

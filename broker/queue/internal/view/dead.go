@@ -38,9 +38,10 @@ func (v Admin[F]) ListDeadLetters(
 	var failed error
 	var f *state.Family
 	each := func(q *backlog.Queue) bool {
-		for x := deadFrom(f, q, 0); x.Job != nil; x = deadFrom(f, q, x.Job.ID+1) {
+		for x, superseded := deadFrom(f, q, 0); x.Job != nil; x, superseded = deadFrom(f, q, x.Job.ID+1) {
 			c, found, err := x.Read(f, false)
 			item := deadLetter(x, c)
+			item.Superseded = superseded
 			if err != nil {
 				item.Corrupt, item.Reason = true, rows.Unreadable.String()
 			}
@@ -70,13 +71,13 @@ func (v Admin[F]) ListDeadLetters(
 }
 
 // deadFrom takes the lock and returns the first dead letter from an id on, if there is one.
-func deadFrom(f *state.Family, q *backlog.Queue, id uint64) (x state.Snapshot) {
+func deadFrom(f *state.Family, q *backlog.Queue, id uint64) (x state.Snapshot, superseded bool) {
 	f.Do(func() {
 		if it := q.DeadLetters().Iter(); it.Seek(id) {
-			x = state.SnapshotOf(it.Value())
+			x, superseded = state.SnapshotOf(it.Value()), it.Value().Superseded()
 		}
 	})
-	return x
+	return x, superseded
 }
 
 func deadLetter(x state.Snapshot, c state.Content) adminapi.DeadLetter {

@@ -105,8 +105,9 @@ func glimpseOf(f *state.Family, job *backlog.Job) glimpse {
 		Group: j.Extras().Group, Unique: j.Extras().Unique, Progress: j.Progress(),
 		Priority: shownPriority(j.Priority), HeldSlot: j.Unattended(),
 		InFlow: f.Flows.Node(j.ID) != nil, AwaitedStep: j.Awaits(),
+		Waits: adminWaits(f.WaitsOf(j)), Superseded: j.Superseded(),
 	}
-	if j.State() == backlog.Delayed {
+	if j.State() == backlog.Delayed && !j.WaitsForRoom() {
 		item.ReadyAt = domain.FormatMs(j.LastDueMs())
 	}
 	if w := f.Matcher.Workers()[j.Holder()]; w != nil && item.State == adminapi.QueueMessageStateReserved {

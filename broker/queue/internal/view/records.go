@@ -84,6 +84,7 @@ func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
 		Unique: r.Unique, LastError: r.LastError, Progress: r.Progress,
 		Result:     base64.StdEncoding.EncodeToString(r.Result[:min(len(r.Result), maxBytes)]),
 		ResultSize: uint64(len(r.Result)), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
+		Waits: adminWaits(r.Waits), Superseded: r.Superseded,
 	}
 	if r.Priority != 0 {
 		job.Priority = strconv.Itoa(int(r.Priority))
@@ -101,4 +102,18 @@ func adminJob(r wire.QueueJobRecord, maxBytes int) adminapi.QueueJob {
 		job.FinishedAt = domain.FormatMs(int64(r.FinishedAt))
 	}
 	return job
+}
+
+func adminWaits(waits []wire.QueueJobWait) (shown []adminapi.JobWait) {
+	for _, w := range waits {
+		x := adminapi.JobWait{Cause: w.Cause}
+		if w.HasHeldBy {
+			x.HeldBy = strconv.FormatUint(w.HeldBy, 10)
+		}
+		if w.HasNotBefore {
+			x.NotBefore = domain.FormatMs(int64(w.NotBefore))
+		}
+		shown = append(shown, x)
+	}
+	return shown
 }

@@ -192,7 +192,7 @@ func (x *diagnosis) examineBlocked(by backlog.Blocker, waited uint64) {
 		stall.Cause = slotCause(j)
 	case !by.InGroup:
 		stall.Cause = wire.QueueStallCauseUniqueKey
-	case j.Attempts > 0 || uint64(by.For.Milliseconds()) >= x.stallMs:
+	case j.Attempts > 0 || j.Placed() || uint64(by.For.Milliseconds()) >= x.stallMs:
 		stall.Cause = wire.QueueStallCauseGroup
 	case x.queue.OutOfTokens(by.Key):
 		stall.Cause, stall.HeldBy = wire.QueueStallCauseGroupRate, 0

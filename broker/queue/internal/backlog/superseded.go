@@ -1,0 +1,81 @@
+package backlog
+
+import (
+	"math"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// A completion supersedes the older dead letters with its unique key. A key may have any number of them, so
+// the completion marks only the newest. If there are more, that one also gets the mark supersedes_older, which moves on
+// with each slice of a chore. The rows therefore say at any time what is left to do.
+
+// Supersede adds the marks for a job's completion to its batch.
+func (b *Backlog) Supersede(batch *store.Batch, completed *Job) {
+	x := completed.Extras()
+	if x.Unique != "" && completed.Queue.chains.deadWithKeys != nil && b.StoresMarks() {
+		b.supersedeBefore(batch, completed, x.Group, 1)
+	}
+}
+
+// Superseding reports whether SupersedeSlice has work.
+func (b *Backlog) Superseding() bool { return b.superseding.Len() > 0 }
+
+// SupersedeSlice adds the next marks of that chore to a batch, and returns how many dead letters it has changed.
+func (b *Backlog) SupersedeSlice(batch *store.Batch) (changed int) {
+	_, j, _ := b.superseding.PopMin()
+	changed = b.supersedeBefore(batch, j, j.Extras().Stored().CompletedGroup, bounds.StorageSliceMax)
+	if j.staysDead() {
+		b.markDead(batch, j, func(s *wire.QueueStoredJob) { s.SupersedesOlder = false })
+	}
+	return changed + 1
+}
+
+// supersedeBefore marks the newest dead letters that have a job's unique key and are older, at most limit.
+func (b *Backlog) supersedeBefore(batch *store.Batch, newer *Job, completedGroup string, limit int) (marked int) {
+	key, more := newer.Extras().Unique, false
+	var older []*Job
+	newer.Queue.chains.deadWithKeys.Descend(deadLetter{name: key, id: newer.ID - 1}, func(x deadLetter) bool {
+		if x.name != key {
+			return false
+		}
+		more = len(older) == limit
+		if !more && x.job.staysDead() {
+			older = append(older, x.job)
+		}
+		return !more
+	})
+	for i, j := range older {
+		b.markDead(batch, j, func(s *wire.QueueStoredJob) {
+			s.Superseded, s.CompletedGroup, s.SupersedesOlder = true, completedGroup, more && i == len(older)-1
+		})
+	}
+	return len(older)
+}
+
+// staysDead reports whether the job is a dead letter that is not being requeued or removed.
+func (j *Job) staysDead() bool { return j.state == Dead && !j.reviving && !j.erased }
+
+func (b *Backlog) markDead(batch *store.Batch, j *Job, change func(*wire.QueueStoredJob)) {
+	b.move(j, Dead, j.Marked(change))
+	j.Save(batch, Dead, j.Details)
+}
+
+// Superseded reports whether the job is a dead letter, and a newer job with its unique key has completed.
+func (j *Job) Superseded() (superseded bool) {
+	key := j.Extras().Unique
+	if j.state != Dead || key == "" {
+		return false
+	}
+	if j.Extras().Stored().Superseded {
+		return true
+	}
+	last := deadLetter{name: key, class: supersedesOlder, id: math.MaxUint64}
+	j.Queue.chains.deadWithKeys.Descend(last, func(x deadLetter) bool {
+		superseded = x.name == key && x.class == supersedesOlder && x.id > j.ID
+		return false
+	})
+	return superseded
+}

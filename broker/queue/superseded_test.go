@@ -1,0 +1,82 @@
+package queue_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+func TestCompletionSupersedesOlderDeadLetters(t *testing.T) {
+	w, s, d := paying(t, nil)
+	s.settle(outcome(d, reject, "declined"))
+	s.send(correction("new"))
+	equal(t, s.record(d.MessageID).Superseded, false)
+	equal(t, s.drain(), "new ship")
+	for range 2 {
+		var page wire.QueuePeekReply
+		equal(t, s.Call(wire.TypeQueuePeek, &wire.QueuePeekRequest{Route: jobs}, &page), 0)
+		equal(t, page.Messages[0].Superseded && s.record(d.MessageID).Superseded, true)
+		equal(t, w.get(d.MessageID).HasSuperseded, false) // a released client cannot decode it
+		equal(t, s.byKey("k").State, wire.QueueJobStateUnknown)
+		equal(t, w.retryAll(), adminapi.Changed{Skipped: 1, SkippedSuperseded: 1})
+		w.PowerCut(0)
+		s = w.stating()
+	}
+	equal(t, s.retryDead(d.MessageID), 0)
+	s.settle(outcome(s.take(9, "pay")[0], reject, "declined"))
+	w.PowerCut(0)
+	equal(t, w.stating().byKey("k").ID, d.MessageID)
+}
+
+func TestCompletionInAnotherGroupLeavesTheHold(t *testing.T) {
+	w, s, d := paying(t, nil)
+	s.settle(outcome(d, reject, "declined"))
+	s.send(intoGroup("other", replacing("new", "k")))
+	equal(t, s.drain(), "new")
+	w.PowerCut(0)
+	s = w.stating()
+	equal(t, s.record(d.MessageID).Superseded, true)
+	s.waitsFor(d.MessageID+1, "dead_letter#1")
+	equal(t, s.dropDead(d.MessageID), 0)
+	equal(t, s.drain(), "ship")
+}
+
+func TestCompletionSupersedesNoNewerDeadLetter(t *testing.T) {
+	w, s, d := paying(t, nil)
+	s.settle(outcome(d, reject, "declined"))
+	id := s.send(correction("new"))
+	s.settle(outcome(s.take(9, "new")[0], reject, "declined"))
+	equal(t, s.retryDead(d.MessageID), 0)
+	equal(t, s.drain(), "pay")
+	equal(t, s.byKey("k").ID, id)
+	equal(t, w.retryAll().Count, 1)
+}
+
+func TestManyDeadLettersAreSupersededAcrossACrash(t *testing.T) {
+	const count = 2*bounds.StorageSliceMax + 3
+	for _, syncs := range []int{0, 1, 2, 3} {
+		t.Run(fmt.Sprint("cut after ", syncs), func(t *testing.T) {
+			w, s, d := paying(t, nil)
+			s.settle(outcome(d, reject, "declined"))
+			for range count - 1 { // in one batch each would cancel the one before
+				s.request(wire.TypeQueueDeadLetter, &wire.QueueDeadLetterRequest{Route: jobs, MessageID: s.send(correction("new"))})
+			}
+			s.send(correction("paid"))
+			d = s.take(9, "paid")[0]
+			w.CutAfter(syncs + 2)
+			completed := s.beginSettle(outcome(d, complete, "")).Result(nil) == 0
+			w.PowerCut(0)
+			w.Settle()
+			if ran := w.stating().drain(); completed || ran != "paid ship" {
+				equal(t, ran, "ship")
+			}
+			equal(t, w.retryAll().SkippedSuperseded, count)
+			w.Restart(0)
+			w.Check()
+			equal(t, w.retryAll().SkippedSuperseded, count)
+		})
+	}
+}
