@@ -4004,9 +4004,9 @@
   edits:
   - file: broker/queue/internal/backlog/chains.go
     find: |-
-      to == Delayed && !j.requeued(d): // it is not due yet
+      j.joinsLater(d): // it is not due yet
     put: |-
-      to == Delayed && (!j.requeued(d) || fault("queue.retry-leaves-its-line")):
+      (j.joinsLater(d) || fault("queue.retry-leaves-its-line")):
 
 - id: queue.cancel-leaves-no-stub
   side: broker
@@ -4176,6 +4176,90 @@
     put: |-
       j.Expired(now.Add(domain.Ms(delayMs))) && !fault("queue.rescheduled-past-expiry")
 
+- id: queue.replacement-takes-no-place
+  side: broker
+  breaks: [Q-180]
+  what: puts the replacement of a failed job at the end of its group
+  killed_by: [STATES-REPLACED]
+  edits:
+  - file: broker/queue/internal/backlog/place.go
+    find: |-
+      old == nil || !q.Policy().HoldOnDead
+    put: |-
+      old == nil || !q.Policy().HoldOnDead || fault("queue.replacement-takes-no-place")
+
+- id: queue.replaced-job-returns
+  side: broker
+  breaks: [Q-181]
+  what: retries a replaced job whose successor was cancelled
+  killed_by: [STATES-REPLACED]
+  edits:
+  - file: broker/queue/internal/backlog/successor.go
+    find: |-
+      j.Replaced() == replaced
+    put: |-
+      j.Replaced() == replaced || fault("queue.replaced-job-returns")
+
+- id: queue.completion-supersedes-nothing
+  side: broker
+  breaks: [Q-182]
+  what: does not mark the dead letters with a completed job's key
+  killed_by: [STATES-DEAD]
+  edits:
+  - file: broker/queue/internal/backlog/superseded.go
+    find: |-
+      x.Unique != ""
+    put: |-
+      x.Unique != "" && !fault("queue.completion-supersedes-nothing")
+
+- id: queue.dead-letter-forgets-its-time
+  side: broker
+  breaks: [Q-183]
+  what: makes a requeued dead letter ready before its chosen time
+  killed_by: [STATES-REPLACED]
+  edits:
+  - file: broker/queue/internal/backlog/revival.go
+    find: |-
+      j.waitsForChosenTime() &&
+    put: |-
+      j.waitsForChosenTime() && !fault("queue.dead-letter-forgets-its-time") &&
+
+- id: queue.pause-spares-overtaken-job
+  side: broker
+  breaks: [Q-184]
+  what: spares an overtaken job although its group is paused
+  killed_by: [STATES-OVERTAKEN]
+  edits:
+  - file: broker/queue/job.go
+    find: |-
+      !queuePaused && !groupPaused
+    put: |-
+      !queuePaused && !groupPaused || fault("queue.pause-spares-overtaken-job")
+
+- id: queue.record-without-waits
+  side: broker
+  breaks: [Q-185]
+  what: does not say why a job waits
+  killed_by: [STATES-DEAD]
+  edits:
+  - file: broker/queue/internal/state/waits.go
+    find: |-
+      !j.State().Waits()
+    put: |-
+      !j.State().Waits() || fault("queue.record-without-waits")
+
+- id: queue.blocked-retry-succeeds
+  side: broker
+  breaks: [Q-186]
+  what: reports success for a dead letter whose unique key is taken
+  killed_by: [STATES-DEAD]
+  edits:
+  - file: broker/queue/deadletters.go
+    find: |-
+      len(owners) > 0
+    put: |-
+      len(owners) > 0 && !fault("queue.blocked-retry-succeeds")
+
 - id: queue.retry-now-ends-delays
   side: broker
   breaks: [Q-104]
@@ -4200,6 +4284,42 @@
     put: |-
       !q.Policy().HoldOnDead || fault("queue.dead-letter-holds-nothing")
 
+- id: queue.group-burst-ignored
+  side: broker
+  breaks: [Q-187]
+  what: gives a group's bucket no burst
+  killed_by: [STATES-GROUP-LIMITS]
+  edits:
+  - file: broker/queue/internal/backlog/rate.go
+    find: |-
+      func groupRate(p *rows.Policy) throttle.Rate {
+    put: |-
+      func groupRate(p *rows.Policy) throttle.Rate {
+      if fault("queue.group-burst-ignored") {
+      return throttle.Rate{Count: p.GroupRate, PeriodMs: p.GroupRatePeriod}
+      }
+- id: queue.full-group-accepts
+  side: broker
+  breaks: [Q-188]
+  what: stores jobs beyond group_max_waiting
+  killed_by: [STATES-GROUP-LIMITS]
+  edits:
+  - file: broker/queue/grouproom.go
+    find: |-
+      if added <= 0 ||
+    put: |-
+      if fault("queue.full-group-accepts") || added <= 0 ||
+- id: queue.largest-groups-beyond-limit
+  side: broker
+  breaks: [Q-189]
+  what: lists more of the largest groups than were asked for
+  killed_by: [STATES-GROUP-LIMITS]
+  edits:
+  - file: broker/queue/internal/view/largest_groups.go
+    find: |-
+      len(reply.Groups) == limit
+    put: |-
+      len(reply.Groups) == limit && !fault("queue.largest-groups-beyond-limit")
 - id: queue.group-rate-ignored
   side: broker
   breaks: [Q-106]
