@@ -584,9 +584,9 @@ clauses:
   Q-108: {proof: [{scenario: queue/STEER-WORKER-PAUSE}, {test: broker/queue TestHandlerPausesItsGroupAndShortensNoPause}, {test: broker/queue TestHandlersLeaveRoomForAnOperatorsPause}]}
   Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestUnstartedReleaseReturnsItsTokenOnce}, {test: broker/queue/internal/throttle TestNoPeriodExceedsARateWithoutABurst}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}, {scenario: queue/CONTROL-RATE}, {scenario: queue/CONTROL-SDK-UNSTARTED}]}
   Q-106: {proof: [{scenario: queue/STEER-GROUP-RATE}, {test: broker/queue TestSteeringModel}, {test: broker/queue TestDailyRateIsNeitherExceededNorWastedByANewLifetime}, {test: broker/queue TestFullTableOfRatesRejectsOnlyNewGroups}]}
-  Q-187: {proof: [{test: broker/queue TestSteeringModel}]}
-  Q-188: {proof: [{test: broker/queue TestSteeringModel}]}
-  Q-189: {proof: [{test: broker/queue TestSteeringModel}]}
+  Q-187: {proof: [{scenario: queue/STATES-GROUP-LIMITS}, {test: broker/queue TestSteeringModel}, {test: broker/queue TestGroupBurstIsNeitherExceededNorLostByANewLifetime}]}
+  Q-188: {proof: [{scenario: queue/STATES-GROUP-LIMITS}, {test: broker/queue TestFullGroupRejectsOnlyWhatGrowsIt}, {test: broker/queue TestFullGroupLetsACommitReplaceItsJob}, {test: broker/queue TestFullGroupTakesChildren}, {test: broker/schedule TestFullGroupStopsOnlyItsSchedules}, {test: broker/consumer TestConsumerIgnoresTheLimitOfGroups}]}
+  Q-189: {proof: [{scenario: queue/STATES-GROUP-LIMITS}, {test: broker/queue TestLargestGroupsComeFirst}]}
   Q-105: {proof: [{scenario: queue/STEER-HOLD}, {test: broker/queue TestDeadLetterHoldsItsGroupUntilItIsRetriedOrDropped}]}
   # queue-sdks.md
   Q-30: {proof: [{scenario: queue/QUEUE-SDK-PLAIN}, {scenario: queue/QUEUE-SDK-SESSION}, {scenario: queue/QUEUE-SDK-SENDING}, {scenario: queue/QUEUE-SDK-OUTCOMES}]}
@@ -616,13 +616,13 @@ clauses:
   Q-54: {proof: [{test: broker/queue TestKeysExpireEachAfterItsLifetime}, {test: broker/queue TestLaterSequenceNeverShortensALifetime}, {test: broker/queue TestLongKeysLeaveRoomForOthers}, {scenario: queue/QUEUE-KEY-LIFETIME}, {scenario: queue/JOBS-SDK-KEY-LIFETIME}]}
   Q-55: {proof: [{test: broker/queue TestLifetimesWaitForOlderNodes}, {test: broker/cluster/agreement TestOlderNodesAreKnownOrPossible}, {test: broker/cluster TestKeyLifetimesWaitForAllVotersAndOutlastAFailover}, {scenario: queue/QUEUE-KEY-LIFETIME}]}
   # queue-states.md
-  Q-180: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-181: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-182: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-183: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-184: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-185: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
-  Q-186: {proof: [{test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-180: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestEveryActionInEveryState}, {test: broker/queue TestJobStatesModel}, {test: broker/schedule TestOccurrenceTakesThePlaceOfItsOwnDeadLetter}, {test: broker/queue TestReplacementTakesThePlaceOfTheFailedJob}, {test: broker/queue TestRunningJobPassesItsPlaceOnlyIfItFails}]}
+  Q-181: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestReplacedJobStaysReplaced}]}
+  Q-182: {proof: [{scenario: queue/STATES-DEAD}, {test: broker/queue TestCompletionSupersedesOlderDeadLetters}, {test: broker/queue TestManyDeadLettersAreSupersededAcrossACrash}]}
+  Q-183: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestDeadLetterKeepsAChosenTime}]}
+  Q-184: {proof: [{scenario: queue/STATES-OVERTAKEN}, {test: broker/queue TestPauseSparesNoOvertakenJob}]}
+  Q-185: {proof: [{scenario: queue/STATES-DEAD}, {scenario: queue/STATES-SDK-DEAD}, {test: broker/queue TestRecordNamesEveryCauseOfAWait}]}
+  Q-186: {proof: [{scenario: queue/STATES-DEAD}, {scenario: queue/STATES-SDK-DEAD}, {test: broker/queue TestEveryActionInEveryState}]}
   # queue.md
   Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
   Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
