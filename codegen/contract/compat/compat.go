@@ -3,6 +3,8 @@
 // Types are compared by structure, so renaming one changes nothing. Each pair of a writer's and a
 // reader's type is examined once (graph.go, pairs.go), and its problems then spread to the entries
 // that contain it. The cost is linear in the pairs, however the types recur or share each other.
+// Only an entry that has gained a field or variant, and whose readers also write, costs a walk of its
+// own (rewriters.go).
 package compat
 
 import (
@@ -46,9 +48,10 @@ type Effect string
 
 // The effects.
 const (
-	Rejects Effect = "rejects"
-	Changes Effect = "changes"        // it reads the payload, and loses a part of it
-	Misses  Effect = "never receives" // it does not use the route
+	Rejects  Effect = "rejects"
+	Changes  Effect = "changes"        // it reads the payload, and loses a part of it
+	Misreads Effect = "misreads"       // it takes Base64 for the text itself, or text for Base64
+	Misses   Effect = "never receives" // it does not use the route
 )
 
 // Finding is one incompatibility of one entry.
@@ -100,6 +103,7 @@ type part struct {
 func Compare(old, now *contract.Contract) (Report, error) {
 	backward, fore := newGraph(New), newGraph(Old)
 	c := comparison{users: usersOf(old), successors: usersOf(now)}
+	c.rewriters = rewritersOf(old, c.users)
 	entries := newMatcher(now)
 	var steps []func()
 	compareTypes := func(p part, from, to *contract.Type) {
@@ -140,6 +144,7 @@ type comparison struct {
 	Report
 	users      users // of the old version, because only a service that runs already can be out of date
 	successors users // of the new version
+	rewriters  rewriters
 }
 
 // partNames has the names of an entry's payload and result.
@@ -148,8 +153,10 @@ var partNames = map[contract.EntryKind][2]string{
 	contract.Key: {"value"}, contract.Call: {"request", "response"}, contract.Notices: {"body"},
 }
 
+func isStored(e *contract.Entry) bool { return e.Kind != contract.Call && e.Kind != contract.Notices }
+
 func partsOf(was, is *contract.Entry) []part {
-	stored := was.Kind != contract.Call && was.Kind != contract.Notices
+	stored := isStored(was)
 	parts := []part{{old: was, now: is, name: partNames[was.Kind][0], stored: stored}}
 	if was.Result != nil && is.Result != nil {
 		parts = append(parts, part{old: was, now: is, name: partNames[was.Kind][1], stored: stored, result: true})
@@ -168,8 +175,8 @@ func typeOf(e *contract.Entry, result bool) *contract.Type {
 func (c *comparison) judge(p part) {
 	oldData := slices.Concat(p.backward.reached[unreadable], p.backward.reached[droppedField])
 	newData := p.fore.reached[unreadable]
-	if p.old.Kind == contract.Key { // an old service erases a new field when it rewrites the value
-		newData = slices.Concat(newData, p.fore.reached[droppedField])
+	if p.old.Kind == contract.Key { // whoever writes a key may have read it
+		newData = slices.Concat(newData, p.fore.reached[droppedField], p.fore.reached[unknownVariant])
 	}
 	writers, readers := c.users.of(p.old, p.result)
 	verdicts := [2]Finding{
@@ -185,6 +192,9 @@ func (c *comparison) judge(p part) {
 	c.add(p, Finding{Verdict: Break}, New, p.backward.reached[retirement])
 	c.add(p, verdicts[0], New, oldData)
 	c.add(p, verdicts[1], Old, newData)
+	if p.old.Kind != contract.Key && verdicts[0].Verdict != Break {
+		c.addRewrites(p, writers, readers)
+	}
 }
 
 func (c *comparison) add(p part, f Finding, reader Version, trails []*trail) {

@@ -76,7 +76,7 @@ func TestVerdictsOfEachKindOfChange(t *testing.T) {
 		"new closed variant": {old: slices.Concat(closed, oneVariant), now: closed,
 			want: "readers first orders record [billing]; readers first invoices job [billing]"},
 		"field of a key": {now: edits{"{item: {", "{note: {type: string}, item: {"},
-			want: "readers first stock value.note [billing web]"},
+			want: "readers first stock value.note [billing web]; readers first reserve request.note [billing]"},
 		"required in a call": {old: with("[item, count]", "[item]"), now: notInKey,
 			want: "writers first reserve request.count [web]; writers first low_stock body.count [billing]"},
 		"both in a call": {old: notInKey, now: with("item: {type: string}", "item: {type: boolean}", "body: Stock",

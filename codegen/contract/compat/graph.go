@@ -22,9 +22,10 @@ const (
 type class int
 
 const (
-	unreadable   class = iota // the reader rejects a value, or takes it for another
-	droppedField              // the reader ignores a part of the value
-	retirement                // x-retired is not kept up
+	unreadable     class = iota // the reader rejects a value, or takes it for another
+	droppedField                // the reader ignores a part of the value
+	unknownVariant              // an old reader of an open union takes the value, but cannot write it
+	retirement                  // x-retired is not kept up
 	classes
 )
 
@@ -60,7 +61,7 @@ type member struct{ name, value string }
 // pair is a writer's type with the type that reads it.
 type pair struct {
 	pairKey
-	parents []edge
+	parents, children []edge
 
 	// reached has the nearest problems at or below the pair: one more than findingsMax, if there are more.
 	reached [classes][]*trail
@@ -71,9 +72,9 @@ type pairKey struct {
 	chosen         bool // the reader is the variant that the writer's tag selects
 }
 
-// edge leads to a pair from one that contains it. Without a step, both are the same JSON value.
+// edge links a pair with one that contains it. Without a step, both are the same JSON value.
 type edge struct {
-	from *pair
+	pair *pair // at the other end
 	step *step
 }
 
@@ -172,7 +173,7 @@ func (g *graph) complete() error {
 	for i := 0; i < len(g.trails); i++ {
 		t := g.trails[i]
 		for _, e := range t.at.parents {
-			g.reach(trail{t.problem, t.class, e.from, e.step, t})
+			g.reach(trail{t.problem, t.class, e.pair, e.step, t})
 		}
 	}
 	return nil

@@ -44,6 +44,7 @@ func (x examination) run() {
 func (x examination) contains(at *step, writer, reader *contract.Type, chosen bool) {
 	inner := x.graph.pair(writer, reader, chosen)
 	inner.parents = append(inner.parents, edge{x.pair, at})
+	x.children = append(x.children, edge{inner, at})
 }
 
 // report records a problem, by default at the position of the new version's type.
@@ -216,7 +217,11 @@ func (x examination) chooseVariants() {
 			x.contains(nil, w, variants[v.Text], true)
 		case !r.Open:
 			x.report(unreadable, p)
-		case x.graph.reader == New && !retired[v.Text]: // an old reader of an open union expects new variants
+		case retired[v.Text]:
+		case x.graph.reader == Old:
+			p.effect, p.text = Changes, fmt.Sprintf("an old service fails when it rewrites the new variant %q", v.Text)
+			x.report(unknownVariant, p)
+		default:
 			p.effect, p.fix = Changes, fmt.Sprintf("keep it, or list it in the x-retired of %s to accept the loss", r)
 			x.report(unreadable, p)
 		}
@@ -295,6 +300,10 @@ func (x examination) compareValues() {
 			p.atField = x.becomesNamed()
 			x.report(unreadable, p)
 			return
+		case x.reader.Kind == contract.Bytes:
+			p.effect, p.atField = Misreads, x.becomesNamed()
+			x.report(unreadable, p)
+			return
 		}
 	}
 }
@@ -304,6 +313,8 @@ func (x examination) compareScalars() {
 	w, r := x.writer, x.reader
 	p := problem{text: x.retyped(), effect: Rejects, sample: w, atField: x.becomesNamed()}
 	switch {
+	case w.Kind == contract.Bytes && r.Kind == contract.String:
+		p.effect = Misreads
 	case w.Kind == r.Kind, isText(w) && r.Kind == contract.String:
 		return
 	case w.Kind == contract.Int32 && (r.Kind == contract.Int64 || r.Kind == contract.Number):

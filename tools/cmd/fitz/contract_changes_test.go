@@ -32,6 +32,8 @@ func TestBreakingShowsTheLossOrTheOrder(t *testing.T) {
 	asked(t, nil, exitOK, "compatible\n", against()...)
 	asked(t, nil, exitFindings, `the new version loses a part of {"from":"text?","to":[],"attachment":"AQ=="}`, renamed...)
 	asked(t, nil, exitFindings, `"witness":{"from":"text?","to":[],"attachment":"AQ=="}`, append(renamed, "--json")...)
+	asked(t, nil, exitFindings, `the new version misreads {"from":"text?","to":[],"attachment":"AQ=="}`,
+		against(", contentEncoding: base64", "")...)
 	asked(t, nil, exitOK, "compatible; deploy mailer, then web\n", against("[from, to]", "[from]")...)
 	asked(t, nil, exitOK, "billing, web (no order suits these", against("[item, count]", "[item]")...)
 	asked(t, nil, exitFailure, "is empty; check the command", "contract", "breaking", "--file", editedShop(t),
@@ -46,7 +48,8 @@ func TestBreakingFindsNoOrderForServicesThatWriteAndRead(t *testing.T) {
 			"--file", editedShop(t, append(edits, "{item: {", "{note: {type: string}, item: {")...))
 	}
 	expect("use the change in billing only after all instances are replaced")
-	expect("compatible; deploy web, then billing\n")
+	expect("compatible; deploy web, then billing\n", "calls: [reserve], ", "")
+	expect("reserve request.note: an old service erases the new field when it rewrites the value; deploy billing first")
 	expect("billing, web (no order suits these", "reads: [stock, low_stock]", "writes: [stock]")
 }
 

@@ -42,7 +42,8 @@ func Check(t *testing.T, old, now *contract.Contract, read Reader) []compat.Find
 		}
 		meant, got := read(versions[f.Reader.Other()], f.Witness), read(versions[f.Reader], f.Witness)
 		changed := got != nil && !(keeps{}).all(Decode(meant), Decode(got), nil)
-		if meant == nil || got != nil && (f.Effect == compat.Rejects || !changed) {
+		misread := f.Effect == compat.Misreads // which changes the meaning, and not the JSON
+		if meant == nil || got != nil && !misread && (f.Effect == compat.Rejects || !changed) {
 			t.Errorf("%s: %s: the %s version %s %s? It reads %s, and the other %s", now.Name, f.Problem, f.Reader, f.Effect,
 				f.Witness, got, meant)
 		}
@@ -52,7 +53,8 @@ func Check(t *testing.T, old, now *contract.Contract, read Reader) []compat.Find
 	}
 	r := rand.New(rand.NewPCG(1, 0))
 	for _, reader := range []compat.Version{compat.Old, compat.New} {
-		k := keeps{newVariants: reader == compat.Old, newFields: reader == compat.Old && old.Entries[0].Kind != contract.Key}
+		onlyReads := reader == compat.Old && old.Entries[0].Kind != contract.Key
+		k := keeps{newVariants: onlyReads, newFields: onlyReads}
 		for i := 0; i < 20 && !reported[reader]; i++ {
 			payload := encode(randomValue(r, versions[reader.Other()].Type("Root"), 5))
 			got := read(versions[reader], payload)
