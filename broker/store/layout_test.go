@@ -183,6 +183,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeSteeringLayouts(t, w, s)
 	writeFlowLayouts(t, s)
 	writeScopeLayouts(t, s)
+	writeStateLayouts(t, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 
