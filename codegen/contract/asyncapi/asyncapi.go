@@ -2,6 +2,8 @@
 package asyncapi
 
 import (
+	"strings"
+
 	"github.com/fitzwire/fitz/codegen/contract"
 )
 
@@ -22,41 +24,98 @@ func reference(path string) object { return object{"$ref": "#/" + path} }
 // service or a schedule is an operation. Names that are added here contain a dot, which the
 // contract's names cannot, so they never collide.
 func Document(c *contract.Contract, version string) map[string]any {
-	schemas, channels, operations := object{}, object{}, object{}
+	d := newDocument()
 	for _, t := range c.Types {
-		schemas[t.Name] = definition(t).described(t.Description)
+		d.addType(t)
 	}
 	for _, e := range c.Entries {
-		channels[e.Name] = channel(e)
-		if e.Result != nil { // a result returns to whoever asks, and has no address
-			channels[replyChannel(e)] = object{"address": nil, "messages": messages(e.Result)}
+		d.addChannel(e)
+		if e.Result != nil {
+			d.addReplyChannel(e)
 		}
 	}
 	for _, s := range c.Services {
-		for _, use := range s.Uses {
-			o := operation(use.Verb, use.Entry)
-			o["tags"] = []object{object{"name": s.Name}.described(s.Description)}
-			operations[s.Name+"."+string(use.Verb)+"."+use.Entry.Name] = o
-		}
+		d.addService(s)
 	}
 	for _, s := range c.Schedules {
-		operations["schedules."+s.Name] = object{
-			"action": "send", "channel": reference("channels/" + s.To.Name),
+		d.operations["schedules."+s.Name] = object{
+			"action": "send", "channel": d.addChannel(s.To),
 			// The job is a string, because parsers would follow a "$ref" in it to a file or a URL.
 			"x-fitz-schedule": object{"route": s.Route.Text, "cron": s.Cron, "queue": s.Queue, "job": string(s.Job)},
 		}.described(s.Description)
 	}
+	return d.root(object{"title": c.Name, "version": version}.described(c.Description))
+}
+
+// ServiceDocument returns the document of one service, which is an application in AsyncAPI's sense.
+// It has the service's operations, and only the channels and schemas that they use.
+func ServiceDocument(s *contract.Service, version string) map[string]any {
+	d := newDocument()
+	d.addService(s)
+	return d.root(object{"title": s.Name, "version": version}.described(s.Description))
+}
+
+// document collects the parts of a document. Adding a part also adds what it refers to.
+type document struct{ schemas, channels, operations object }
+
+func newDocument() document { return document{object{}, object{}, object{}} }
+
+func (d document) root(info object) object {
 	return object{
-		"asyncapi": "3.0.0", "info": object{"title": c.Name, "version": version}.described(c.Description),
-		"defaultContentType": "application/json",
-		"channels":           channels, "operations": operations, "components": object{"schemas": schemas},
+		"asyncapi": "3.0.0", "info": info, "defaultContentType": "application/json",
+		"channels": d.channels, "operations": d.operations, "components": object{"schemas": d.schemas},
 	}
 }
 
-func replyChannel(e *contract.Entry) string { return e.Name + ".reply" }
+func (d document) addService(s *contract.Service) {
+	for _, use := range s.Uses {
+		o := d.operation(use.Verb, use.Entry)
+		o["tags"] = []object{object{"name": s.Name}.described(s.Description)}
+		d.operations[s.Name+"."+string(use.Verb)+"."+use.Entry.Name] = o
+	}
+}
+
+func (d document) addType(t *contract.Type) {
+	if t == nil || d.schemas[t.Name] != nil {
+		return
+	}
+	if t.Named() {
+		d.schemas[t.Name] = definition(t).described(t.Description)
+	}
+	d.addType(t.Elem)
+	for _, f := range t.Fields {
+		d.addType(f.Type)
+	}
+	for _, variant := range t.Variants {
+		d.addType(variant)
+	}
+}
+
+// addChannel adds an entry's channel, and returns a reference to it.
+func (d document) addChannel(e *contract.Entry) object {
+	d.addType(e.Payload)
+	d.channels[e.Name] = channel(e)
+	return reference("channels/" + e.Name)
+}
+
+// addReplyChannel is addChannel for an entry's result, which returns to whoever asks and has no address.
+func (d document) addReplyChannel(e *contract.Entry) object {
+	name := e.Name + ".reply"
+	d.addType(e.Result)
+	d.channels[name] = object{"address": nil, "messages": messages(e.Result)}
+	return reference("channels/" + name)
+}
+
+// addressEscapes percent-encodes what would start a query or a fragment, which an address must not
+// have. It encodes the percent sign too, so that different routes have different addresses.
+var addressEscapes = strings.NewReplacer("?", "%3F", "#", "%23", "%", "%25")
 
 func channel(e *contract.Entry) object {
-	o := object{"address": e.Route.Text, "messages": messages(e.Payload), "x-fitz-kind": e.Kind}
+	address := addressEscapes.Replace(e.Route.Text)
+	o := object{"address": address, "messages": messages(e.Payload), "x-fitz-kind": e.Kind}
+	if address != e.Route.Text {
+		o["x-fitz-route"] = e.Route.Text
+	}
 	if e.Of != nil {
 		o["x-fitz-stream"] = e.Of.Name
 	}
@@ -79,24 +138,21 @@ func messages(t *contract.Type) object {
 }
 
 // operation returns what a service does with an entry, from the view of that service.
-func operation(verb contract.Verb, e *contract.Entry) object {
-	o := object{"action": "send", "channel": reference("channels/" + e.Name)}
+func (d document) operation(verb contract.Verb, e *contract.Entry) object {
+	if verb == contract.Awaits && e.Result != nil {
+		return object{"action": "receive", "channel": d.addReplyChannel(e)}
+	}
+	o := object{"action": "send", "channel": d.addChannel(e)}
 	switch verb {
 	case contract.Awaits:
-		o["action"] = "receive"
-		if e.Result != nil {
-			o["channel"] = reference("channels/" + replyChannel(e))
-		} else {
-			o["messages"] = []object{} // it learns only how the job ended
-		}
-		return o
+		o["action"], o["messages"] = "receive", []object{} // it learns only how the job ended
 	case contract.Sends: // only a service that awaits gets the result
 		return o
 	case contract.Consumes, contract.Reads, contract.Serves:
 		o["action"] = "receive"
 	}
 	if e.Result != nil {
-		o["reply"] = object{"channel": reference("channels/" + replyChannel(e))}
+		o["reply"] = object{"channel": d.addReplyChannel(e)}
 	}
 	return o
 }
@@ -117,7 +173,7 @@ func definition(t *contract.Type) object {
 	case contract.Time:
 		return object{"type": "string", "format": "date-time"}
 	case contract.Bytes:
-		return object{"type": "string", "contentEncoding": "base64"}
+		return object{"type": "string", "format": "byte", "contentEncoding": "base64"}
 	case contract.List:
 		return object{"type": "array", "items": schema(t.Elem)}
 	case contract.Map:

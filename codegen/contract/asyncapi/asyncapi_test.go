@@ -2,7 +2,10 @@ package asyncapi
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +28,7 @@ types:
   Size: {type: string, enum: [s, m]}
 queues:
   a: {route: "queue://x/{size}/{free}", parameters: {size: Size}, job: Node, result: Node}
-  a_reply: {route: "queue://y/b/c", job: Size}
+  a_reply: {route: "queue://y/b?/c#%3F", job: Size}
 schedules:
   s: {route: "schedule://x/b/c/d", cron: "@daily", to: a, parameters: {size: s, free: f}, job: {$ref: missing.json}}
 services:
@@ -49,6 +52,9 @@ func documents(t *testing.T) (all []map[string]any) {
 			t.Fatal(found)
 		}
 		all = append(all, Document(c, "1"))
+		for _, s := range c.Services {
+			all = append(all, ServiceDocument(s, "1"))
+		}
 	}
 	return all
 }
@@ -67,6 +73,9 @@ func TestDocumentDescribesTheContract(t *testing.T) {
 		`"billing.consumes.invoices":{"action":"receive"`,
 		`"kind":{"const":"placed","type":"string"}},"required":["kind","items"]`,
 		`"messageId":{"format":"int64","type":"integer"}`,
+		`"attachment":{"contentEncoding":"base64","format":"byte","type":"string"}`,
+		`"address":"queue://y/b%3F/c%23%253F"`,
+		`"x-fitz-route":"queue://y/b?/c#%3F"`,
 		`"cron":"0 7 * * *"`,
 		`"job":"{\"$ref\":\"missing.json\"}"`,
 		`"patternProperties":{"^\\$ref$":{"type":"string"}}`,
@@ -74,5 +83,30 @@ func TestDocumentDescribesTheContract(t *testing.T) {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("the documents lack %s", want)
 		}
+	}
+}
+
+func TestDocumentOfAServiceHasOnlyWhatItUses(t *testing.T) {
+	want := map[any]string{
+		"mailer": "[receive mailer.consumes.mail] [mail mail.reply] [Mail Receipt]",
+		"billing": "[receive billing.consumes.invoices send billing.publishes.low_stock receive billing.serves.reserve " +
+			"send billing.writes.stock] [invoices low_stock reserve reserve.reply stock] [Cancelled OrderEvent Placed Stock]",
+		"idle": "[] [] []",
+	}
+	names := func(o any) []string { return slices.Sorted(maps.Keys(o.(object))) }
+	for _, d := range documents(t) {
+		title := d["info"].(object)["title"]
+		var operations []any
+		for _, name := range names(d["operations"]) {
+			operations = append(operations, d["operations"].(object)[name].(object)["action"], name)
+		}
+		got := fmt.Sprint(operations, names(d["channels"]), names(d["components"].(object)["schemas"]))
+		if expected, ok := want[title]; ok && got != expected {
+			t.Errorf("%s:\ngot  %s\nwant %s", title, got, expected)
+		}
+		delete(want, title)
+	}
+	if len(want) > 0 {
+		t.Errorf("no documents for %v", want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/contract"
 	"github.com/fitzwire/fitz/codegen/findings"
+	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
@@ -39,6 +40,18 @@ func (g *contractCmds) load(a *app) (*contract.Contract, error) {
 		return nil, err
 	}
 	return c, a.reportFindings(found)
+}
+
+// service returns a service of the contract, or an error that suggests the nearest name.
+func (g *contractCmds) service(c *contract.Contract, name string) (*contract.Service, error) {
+	if service := c.Service(name); service != nil {
+		return service, nil
+	}
+	var names []string
+	for _, s := range c.Services {
+		names = append(names, s.Name)
+	}
+	return nil, fmt.Errorf("%s has no service %.64q%s", g.File, name, input.Suggestion(name, names))
 }
 
 // reportFindings prints findings, one a line, and fails with exitFindings if there are any.

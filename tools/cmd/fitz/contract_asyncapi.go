@@ -8,13 +8,15 @@ import (
 )
 
 type contractAsyncAPICmd struct {
-	AppVersion string `name:"app-version" default:"1" placeholder:"VERSION" help:"The version of the application in the document (default 1)."`
+	AppVersion string  `name:"app-version" default:"1" placeholder:"VERSION" help:"The version of the application in the document (default 1)."`
+	Service    *string `placeholder:"NAME" help:"Describe only this service, with the channels and schemas that it uses."`
 }
 
 // Help is the long help text.
 func (*contractAsyncAPICmd) Help() string {
 	return `The document is JSON, which --json puts on one line. Each entry is a channel, and each use of one by a service or a
-schedule is an operation. The command needs no broker.`
+schedule is an operation. AsyncAPI tools take a document for one application, so give them that of one --service. The
+command needs no broker.`
 }
 
 // Run prints the document.
@@ -23,8 +25,16 @@ func (cmd *contractAsyncAPICmd) Run(a *app, group *contractCmds) error {
 	if err != nil {
 		return err
 	}
+	content := asyncapi.Document(c, cmd.AppVersion)
+	if cmd.Service != nil {
+		service, err := group.service(c, *cmd.Service)
+		if err != nil {
+			return err
+		}
+		content = asyncapi.ServiceDocument(service, cmd.AppVersion)
+	}
 	var line, indented bytes.Buffer
-	if err := a.printJSON(&line, asyncapi.Document(c, cmd.AppVersion)); err != nil {
+	if err := a.printJSON(&line, content); err != nil {
 		return err
 	}
 	document := &line

@@ -72,6 +72,11 @@ func TestAsyncAPIHasTheVersion(t *testing.T) {
 	asked(t, nil, exitOK, `"version": "2.0"`, "contract", "asyncapi", "--app-version", "2.0", "--file", editedShop(t))
 }
 
+func TestAsyncAPIDescribesOneService(t *testing.T) {
+	asked(t, nil, exitOK, `"title": "mailer"`, "contract", "asyncapi", "--service", "mailer", "--file", editedShop(t))
+	asked(t, nil, exitFailure, "mailer", "contract", "asyncapi", "--service", "mailr", "--file", editedShop(t))
+}
+
 func TestPlanAndApplyNameTheFlagsThatTheyNeed(t *testing.T) {
 	url := tcpURL(startBroker(t))
 	shop, changed := editedShop(t), editedShop(t, "168h", "24h", "schedules:", "x-schedules:")

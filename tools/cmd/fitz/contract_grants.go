@@ -1,10 +1,7 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/input"
 )
 
 type contractGrantsCmd struct {
@@ -23,13 +20,9 @@ func (cmd *contractGrantsCmd) Run(a *app, group *contractCmds) error {
 	if err != nil {
 		return err
 	}
-	service := c.Service(cmd.Service)
-	if service == nil {
-		var names []string
-		for _, s := range c.Services {
-			names = append(names, s.Name)
-		}
-		return fmt.Errorf("%s has no service %.64q%s", group.File, cmd.Service, input.Suggestion(cmd.Service, names))
+	service, err := group.service(c, cmd.Service)
+	if err != nil {
+		return err
 	}
 	grants := service.Grants()
 	if len(grants) > bounds.PermissionsMax {
