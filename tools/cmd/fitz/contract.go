@@ -63,9 +63,7 @@ func (a *app) reportFindings(found findings.List) error {
 	for _, f := range found {
 		var err error
 		if a.json {
-			err = a.printJSON(a.stdout, map[string]any{
-				"file": f.Pos.File, "line": max(f.Pos.Line, 1), "column": max(f.Pos.Col, 1), "rule": f.Rule, "problem": f.Problem, "fix": f.Mend,
-			})
+			err = a.printJSON(a.stdout, contractFindingObject(f))
 		} else {
 			_, err = fmt.Fprintln(a.stderr, display.Text(f.String()))
 		}
@@ -76,12 +74,18 @@ func (a *app) reportFindings(found findings.List) error {
 	return &failure{code: exitFindings, err: fmt.Errorf("%s has %s", found[0].Pos.File, counted(uint64(len(found)), "error"))}
 }
 
+func contractFindingObject(f findings.Finding) map[string]any {
+	return map[string]any{
+		"file": f.Pos.File, "line": max(f.Pos.Line, 1), "column": max(f.Pos.Col, 1), "rule": f.Rule, "problem": f.Problem, "fix": f.Mend,
+	}
+}
+
 type contractCheckCmd struct{}
 
 // Help is the long help text.
 func (*contractCheckCmd) Help() string {
 	return `Each error is one line, FILE:LINE:COLUMN: RULE: problem; fix, and the exit code is then 100. A contract that passes
-compiles in all five languages. The command needs no broker.`
+compiles in all five languages. Warnings leave the exit code at 0. The command needs no broker.`
 }
 
 // Run checks the file, and its names in every language.
@@ -93,5 +97,14 @@ func (*contractCheckCmd) Run(a *app, group *contractCmds) error {
 	if err := a.reportFindings(checkContractNames(c)); err != nil {
 		return err
 	}
-	return a.done(map[string]any{"file": group.File, "contract": c.Name, "types": len(c.Types), "entries": len(c.Entries)})
+	warnings := []map[string]any{}
+	for _, f := range c.Warnings() {
+		warnings = append(warnings, contractFindingObject(f))
+		if !a.json {
+			a.note("warning: %s", f)
+		}
+	}
+	return a.done(map[string]any{
+		"file": group.File, "contract": c.Name, "types": len(c.Types), "entries": len(c.Entries), "warnings": warnings,
+	})
 }

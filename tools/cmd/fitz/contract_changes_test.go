@@ -53,6 +53,13 @@ func TestBreakingFindsNoOrderForServicesThatWriteAndRead(t *testing.T) {
 	expect("billing, web (no order suits these", "reads: [stock, low_stock]", "writes: [stock]")
 }
 
+func TestCheckWarnsAndSucceeds(t *testing.T) {
+	zero := editedShop(t, "keep_dead: 168h", "keep_finished: 0s")
+	asked(t, nil, exitOK, "warning: "+zero+":43:41: KEEP_FINISHED_ZERO: keep_finished: 0s does nothing", "contract", "check", "--file", zero)
+	asked(t, nil, exitOK, `"rule":"KEEP_FINISHED_ZERO"`, "contract", "check", "--file", zero, "--json")
+	asked(t, nil, exitOK, `"warnings":[]`, "contract", "check", "--file", editedShop(t), "--json")
+}
+
 func TestGrantsSuitThePrincipalsFile(t *testing.T) {
 	shop := editedShop(t)
 	asked(t, nil, exitOK, "queue://shop/mail/*#consume\n", "contract", "grants", "mailer", "--file", shop)
