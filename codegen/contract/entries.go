@@ -34,7 +34,7 @@ var scheduleKeys = keys{[]string{"route", "cron", "to", "job"}, []string{"descri
 
 // verbKinds lists the entries that each verb applies to.
 var verbKinds = map[Verb][]EntryKind{
-	Sends: {Queue}, Awaits: {Queue, Consumer}, Consumes: {Queue, Consumer},
+	Sends: {Queue}, Awaits: {Queue, Consumer}, Consumes: {Queue, Consumer}, Manages: {Queue, Consumer},
 	Appends: {Stream}, Reads: {Stream, Key, Notices}, Writes: {Key},
 	Calls: {Call}, Serves: {Call}, Publishes: {Notices},
 }

@@ -204,7 +204,7 @@ var invalid = []struct{ file, message string }{
 	{queued + "services: {web: {»send: [q]}}", `did you mean "sends"?`},
 	{queued + "services: {web: {sends: »q}}", "sends must be a list"},
 	{queued + "services: {web: {sends: [»mail]}}", "ENTRY_UNKNOWN"},
-	{queued + "services: {web: {reads: [»q]}}", "list it under awaits, consumes or sends"},
+	{queued + "services: {web: {reads: [»q]}}", "list it under awaits, consumes, manages or sends"},
 
 	{head + "types: »{" + numbered(TypesMax+1, "T%1: {}", ", ") + "}", "there are 10001 types, and the limit is 10000"},
 	{head + "keys: »{" + numbered(EntriesMax+1, "k%1: {}", ", ") + "}", "LIMIT"},

@@ -7,6 +7,7 @@ var accessOf = map[Verb][]string{
 	Sends:     {"send"},
 	Awaits:    {"await"},
 	Consumes:  {"consume"},
+	Manages:   {"write"},
 	Appends:   {"write"},
 	Reads:     {"read"},
 	Writes:    {"read", "write"},

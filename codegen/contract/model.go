@@ -314,6 +314,7 @@ const (
 	Sends     Verb = "sends"     // queues
 	Awaits    Verb = "awaits"    // queues and consumers
 	Consumes  Verb = "consumes"  // queues and consumers
+	Manages   Verb = "manages"   // queues and consumers
 	Appends   Verb = "appends"   // streams
 	Reads     Verb = "reads"     // streams, keys and notices
 	Writes    Verb = "writes"    // keys

@@ -67,6 +67,37 @@ func (x trial) readKeys() error {
 	return errors.Join(getErr, entryErr, first(kv.Scan(x.ctx, nil)), first(kv.WatchPrefix(x.ctx, "")))
 }
 
+// controls returns the result of each control of a queue, on jobs that the other side has sent.
+func (x trial) controls(route string) map[string]error {
+	q, other := x.service.Queue(), x.other.Queue()
+	waiting := func(key string) uint64 {
+		return must(other.Submit(x.ctx, route, nil, &fitz.QueueSubmitOptions{Unique: key, Delay: time.Hour})).MessageID
+	}
+	dead := func(key string) uint64 {
+		id := waiting(key)
+		return must(id, other.DeadLetter(x.ctx, route, id, nil))
+	}
+	waiting("replaced")
+	waiting("cancelled")
+	return map[string]error{
+		"replace":       errOf(q.Submit(x.ctx, route, []byte(large), &fitz.QueueSubmitOptions{Unique: "replaced", Replace: true})),
+		"cancel":        q.Cancel(x.ctx, route, waiting("a"), nil),
+		"cancel_unique": errOf(q.CancelUnique(x.ctx, route, "cancelled", nil)),
+		"cancel_group":  errOf(q.CancelGroup(x.ctx, route, "g", nil)),
+		"reschedule":    q.Reschedule(x.ctx, route, waiting("b"), nil),
+		"retry_dead":    q.RetryDead(x.ctx, route, dead("c"), nil),
+		"drop_dead":     q.DropDead(x.ctx, route, dead("d"), nil),
+	}
+}
+
+// manage uses every control of a queue, and finds a job by its unique key.
+func (x trial) manage(route string) (err error) {
+	for _, failure := range x.controls(route) {
+		err = errors.Join(err, failure)
+	}
+	return errors.Join(err, errOf(x.service.Queue().GetUnique(x.ctx, route, "replaced", nil)))
+}
+
 // first returns the error of a sequence's first item.
 func first[T any](items func(func(T, error) bool)) error {
 	for _, err := range items {
@@ -87,6 +118,8 @@ var trials = map[string]func(trial) error{
 		id, q := must(x.work(x.other)), x.queue(x.service, "eu")
 		return errors.Join(errOf(q.Get(x.ctx, id, nil)), errOf(q.Wait(x.ctx, id, time.Minute, nil)))
 	},
+	"manages: [mail]":     func(x trial) error { return x.manage("queue://shop/mail/eu") },
+	"manages: [invoices]": func(x trial) error { return x.manage("queue://shop/billing/invoices") },
 	"appends: [orders]": func(x trial) error {
 		return errOf(typed.NewStream[string](x.service, "stream://shop/orders/1").Append(x.ctx, nil, "a", large))
 	},
@@ -115,15 +148,36 @@ var trials = map[string]func(trial) error{
 	},
 }
 
+// startTrial starts a broker, and connects a service that has the grants.
+func startTrial(t *testing.T, grants []string) trial {
+	b := fitztest.Start(t, fitztest.WithTokens())
+	token := b.Token(append(grants, "lease://a/b/c#read")...) // a JWT needs some permission
+	return trial{t.Context(), b.ConnectTo(b.TokenURL(), fitz.WithToken(token)),
+		b.ConnectTo(b.TokenURL(), fitz.WithToken(b.Token(everything...)))}
+}
+
+func TestOnlyManagesGrantsTheControlsOfAQueue(t *testing.T) {
+	const route = "queue://shop/mail/eu"
+	with := func(uses string) trial {
+		return startTrial(t, shop(t, "services:\n", "services:\n  s: {"+uses+"}\n").Service("s").Grants())
+	}
+	results := with("sends: [mail], awaits: [mail], consumes: [mail]").controls(route)
+	manager := with("manages: [mail]")
+	results["pause by a manager"] = manager.service.Queue().Pause(t.Context(), route, nil)
+	results["purge by a manager"] = errOf(manager.service.Queue().Purge(t.Context(), route, nil))
+	for name, err := range results {
+		if fitz.CodeOf(err) != fitz.CodeQueueUnauthorized {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestGrantsOfEachVerbAreSufficientAndNecessary(t *testing.T) {
 	for use, try := range trials {
 		t.Run(use, func(t *testing.T) {
 			grants := shop(t, "services:\n", "services:\n  s: {"+use+"}\n").Service("s").Grants()
 			with := func(grants []string) error {
-				b := fitztest.Start(t, fitztest.WithTokens())
-				token := b.Token(append(grants, "lease://a/b/c#read")...) // a JWT needs some permission
-				return try(trial{t.Context(), b.ConnectTo(b.TokenURL(), fitz.WithToken(token)),
-					b.ConnectTo(b.TokenURL(), fitz.WithToken(b.Token(everything...)))})
+				return try(startTrial(t, grants))
 			}
 			check(t, with(grants))
 			for i, grant := range grants {

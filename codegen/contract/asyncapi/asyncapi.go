@@ -146,6 +146,11 @@ func (d document) operation(verb contract.Verb, e *contract.Entry) object {
 	switch verb {
 	case contract.Awaits:
 		o["action"], o["messages"] = "receive", []object{} // it learns only how the job ended
+	case contract.Manages:
+		if e.Kind == contract.Consumer {
+			o["messages"] = []object{} // its jobs come from the stream, so the service replaces none
+		}
+		return o
 	case contract.Sends: // only a service that awaits gets the result
 		return o
 	case contract.Consumes, contract.Reads, contract.Serves:

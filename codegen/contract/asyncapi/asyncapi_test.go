@@ -29,10 +29,12 @@ types:
 queues:
   a: {route: "queue://x/{size}/{free}", parameters: {size: Size}, job: Node, result: Node}
   a_reply: {route: "queue://y/b?/c#%3F", job: Size}
+streams: {log: {route: "stream://x/b/c", record: Size}}
+consumers: {fed: {route: "queue://z/b/c", of: log}}
 schedules:
   s: {route: "schedule://x/b/c/d", cron: "@daily", to: a, parameters: {size: s, free: f}, job: {$ref: missing.json}}
 services:
-  schedules: {sends: [a], awaits: [a, a_reply], consumes: [a, a_reply]}
+  schedules: {sends: [a], awaits: [a, a_reply], consumes: [a, a_reply], manages: [a, fed]}
   idle: {}
 `
 
@@ -76,6 +78,8 @@ func TestDocumentDescribesTheContract(t *testing.T) {
 		`"attachment":{"contentEncoding":"base64","format":"byte","type":"string"}`,
 		`"address":"queue://y/b%3F/c%23%253F"`,
 		`"x-fitz-route":"queue://y/b?/c#%3F"`,
+		`"schedules.manages.a":{"action":"send","channel":{"$ref":"#/channels/a"},"tags"`,
+		`"schedules.manages.fed":{"action":"send","channel":{"$ref":"#/channels/fed"},"messages":[]`,
 		`"cron":"0 7 * * *"`,
 		`"job":"{\"$ref\":\"missing.json\"}"`,
 		`"patternProperties":{"^\\$ref$":{"type":"string"}}`,

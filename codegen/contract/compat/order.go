@@ -33,9 +33,9 @@ func usersOf(c *contract.Contract) users {
 // of returns the services that write and read an entry's payload, or its result.
 func (u users) of(e *contract.Entry, result bool) (writers, readers []string) {
 	if result {
-		return u.with(e, contract.Consumes, contract.Serves), u.with(e, contract.Awaits, contract.Calls)
+		return u.with(e, contract.Consumes, contract.Serves), u.with(e, contract.Awaits, contract.Manages, contract.Calls)
 	}
-	writers = u.with(e, contract.Sends, contract.Appends, contract.Writes, contract.Calls, contract.Publishes)
+	writers = u.with(e, contract.Sends, contract.Manages, contract.Appends, contract.Writes, contract.Calls, contract.Publishes)
 	if e.Of != nil {
 		writers = u.with(e.Of, contract.Appends)
 	}

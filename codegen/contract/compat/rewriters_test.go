@@ -45,10 +45,12 @@ func TestServicesThatWriteATypeAgainAreDeployedFirst(t *testing.T) {
 		change     *strings.Replacer
 		rest, want string
 	}{
-		"field":        {field, web + "s: {consumes: [orders], sends: [packing]}", "orders job.to [s] => [[s] [web]] []"},
-		"variant":      {variant, web + "s: {consumes: [orders], sends: [packing]}", "orders job.pay [s] => [[s] [web]] []"},
-		"only reads":   {field, web + "s: {consumes: [orders]}", none},
-		"another type": {variant, web + "s: {consumes: [orders], sends: [notes]}", none},
+		"field":          {field, web + "s: {consumes: [orders], sends: [packing]}", "orders job.to [s] => [[s] [web]] []"},
+		"variant":        {variant, web + "s: {consumes: [orders], sends: [packing]}", "orders job.pay [s] => [[s] [web]] []"},
+		"replaces":       {field, web + "s: {consumes: [orders], manages: [packing]}", "orders job.to [s] => [[s] [web]] []"},
+		"finds a result": {field, "services: {s: {manages: [quotes], sends: [orders]}}", "quotes result.to [s] => [[s]] []"},
+		"only reads":     {field, web + "s: {consumes: [orders]}", none},
+		"another type":   {variant, web + "s: {consumes: [orders], sends: [notes]}", none},
 		"chain": {field, web + "s: {consumes: [orders], sends: [packing]}\n  t: {consumes: [packing], appends: [log]}",
 			"orders job.to [s]; packing job.to [t] => [[t] [s] [web]] []"},
 		"into a list":   {field, web + "s: {consumes: [orders], sends: [batches]}", "orders job.to [s] => [[s] [web]] []"},
