@@ -216,6 +216,13 @@ func TestChangedScheduleRunsOnce(t *testing.T) {
 	w.converge(shop(t, zoned...), Options{})
 	w.converge(shop(t, append(zoned, "team@", "before@")...), Options{})
 	w.Advance(31 * time.Second)
+	// Advance can return before the schedule has sent its job.
+	for deadline := time.Now().Add(10 * time.Second); must(w.client.Queue().Info(t.Context(), mail, nil)).Ready == 0; {
+		if time.Now().After(deadline) {
+			t.Fatal("the schedule has sent no job")
+		}
+		time.Sleep(time.Millisecond)
+	}
 	w.converge(shop(t, append(zoned, "team@", "after@")...), Options{})
 	w.Advance(time.Minute)
 	var jobs []string
