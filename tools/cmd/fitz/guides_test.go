@@ -145,7 +145,8 @@ func TestQueueGuideWorksAndRetries(t *testing.T) {
 	}
 	work, watch, list, retry := lines[0], lines[1], lines[2], lines[3]
 	sh.run("for id in $(seq 9); do fitz queue send " + queue + " job$id --delay 1h; done")
-	sh.run("for id in 7 9; do fitz queue dead-letter " + queue + " $id; done")
+	// A dead letter keeps the time of its send, so these two become due first.
+	sh.run("for id in 7 9; do fitz queue run-now " + queue + " $id; fitz queue dead-letter " + queue + " $id; done")
 	if out := sh.run(list); strings.Count(out, "\n") != 3 {
 		t.Errorf("want a heading and two dead letters, got\n%s", out)
 	}
