@@ -174,6 +174,7 @@ func (f *flowLoad) audit() {
 		f.approve(background, c)
 		for _, queue := range []string{flowQueue, partQueue} {
 			f.administer(http.MethodPost, settings.AdminPathDeadRetry+"?family=1&ids=all&route="+queue, "")
+			f.retrySuperseded(c, queue)
 		}
 		pass(time.Second)
 	}
@@ -189,6 +190,15 @@ func (f *flowLoad) audit() {
 	}
 	for _, n := range f.running() {
 		f.await("the deletion of the flows' rows on "+n.name, func() bool { return f.flowRows(n) == 0 })
+	}
+}
+
+// retrySuperseded names the dead letters that retrying all passes over, because different orders share their unique keys.
+func (f *flowLoad) retrySuperseded(c *fitz.Client, queue string) {
+	for m, err := range c.Queue().Peek(background, queue, nil) {
+		if err == nil && m.Superseded {
+			_ = c.Queue().RetryDead(background, queue, m.ID, nil) // the next round repeats one whose key is taken
+		}
 	}
 }
 

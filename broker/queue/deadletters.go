@@ -23,10 +23,15 @@ func (d *Domain) RetryDeadLetter(
 			text := fmt.Sprintf("the unfinished job %d has the dead letter's unique key", owners[len(owners)-1].ID)
 			return reject(wire.CodeQueueRetryBlocked, text)
 		}
+		if newer := j.Root().Correction(); newer != nil && newer.State() != backlog.Dead {
+			text := fmt.Sprintf("the unfinished job %d has the unique key of the dead letter's flow; "+
+				"if it does that work, drop the flow's first job %d", newer.ID, j.Root().ID)
+			return reject(wire.CodeQueueRetryBlocked, text)
+		}
 		if f.staysDead(j) {
 			return reject(wire.CodeQueueRetryBlocked, whyBroken(f.Flows.Node(j.ID).Step(j.Awaits())))
 		}
-		new(walk).revive(f, []*backlog.Job{j})
+		(&walk{operation: operation{named: true}}).revive(f, []*backlog.Job{j})
 		return nil
 	})
 }

@@ -48,8 +48,25 @@ func (p *plan) replaceInGroups(q *backlog.Queue, groups []string, job *Job) []st
 	for _, group := range groups {
 		p.growGroup(q, group, -1)
 	}
+	if job.freesGroup(q) {
+		return nil
+	}
 	p.growGroup(q, job.limitedGroup(), 1)
 	return []string{job.limitedGroup()}
+}
+
+// freesGroup reports whether a job corrects a dead letter or a running job that can hold its group. A held group never
+// drains, so its limit must not reject that job. It adds at most one job for each such key.
+func (j *Job) freesGroup(q *backlog.Queue) bool {
+	x := j.options.Extras()
+	if !q.Policy().HoldOnDead {
+		return false
+	}
+	if dead := q.DeadToCorrect(x.Unique); dead != nil && j.corrects(dead) && dead.Extras().Group == x.Group {
+		return true
+	}
+	owners := q.Owners(x.Unique)
+	return j.replace && len(owners) > 0 && owners[0].State() == backlog.Reserved && owners[0].Extras().Group == x.Group
 }
 
 // limitedGroup returns the group whose limit can reject a job. A child has none.

@@ -146,7 +146,7 @@ var cells = map[string]func(*situation){
 	},
 	"replace: cancelled": func(x *situation) {
 		x.replaces("cancelled")
-		x.runs(either(x.hold && x.name == "backoff", "new ship", "ship new"))
+		x.runs(either(x.hold && x.run.Token != 0, "new ship", "ship new"))
 	},
 	"replace: runs on, and is not retried": func(x *situation) {
 		x.replaces("running")

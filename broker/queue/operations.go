@@ -274,6 +274,16 @@ func (w *walk) finish(f *family, done func(error)) {
 // passesOver reports whether requeueing leaves a dead letter because it is superseded.
 func (w *walk) passesOver(j *backlog.Job) bool { return !w.named && j.Superseded() }
 
+// leavesToNewerFlow reports whether requeueing skips a dead descendant, as it would skip its root: for an unfinished job
+// with the root's unique key, and unless it is named also for a newer dead letter.
+func (w *walk) leavesToNewerFlow(j *backlog.Job) bool {
+	if j.Depth() == 0 {
+		return false
+	}
+	newer := j.Root().Correction()
+	return newer != nil && (!w.named || newer.State() != backlog.Dead)
+}
+
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.
 func (w *walk) survey(slice []*backlog.Job, more bool) {
 	for _, j := range slice {
@@ -290,7 +300,7 @@ func (w *walk) survey(slice []*backlog.Job, more bool) {
 func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
 	var batch store.Batch
 	slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool {
-		return w.newest[j.Extras().Unique] > j.ID || !j.StartRevival(&batch)
+		return w.leavesToNewerFlow(j) || w.newest[j.Extras().Unique] > j.ID || !j.StartRevival(&batch)
 	})
 	f.Submit(batch, 0, func() {
 		f.publishRevivals(slice)

@@ -36,10 +36,21 @@ func TestReplacementTakesThePlaceOfTheFailedJob(t *testing.T) {
 			s.request(wire.TypeQueueEnqueueBatch, batchOf("", 0, correction("early")))
 			s.w.Resume()
 		},
+		"sent again without replace": func(s stepper, d delivery) {
+			s.settle(outcome(d, reject, "declined"))
+			s.send(forOrder(unique("again", "k")))
+		},
+		"paused by its handler": func(s stepper, d delivery) { s.settle(pausing(d, time.Second)) },
+		"full group": func(s stepper, d delivery) {
+			s.configure(settings{GroupMaxWaiting: 1, HasGroupMaxWaiting: true})
+			s.settle(outcome(d, reject, "declined"))
+		},
 		"dead twice": func(s stepper, d delivery) {
 			s.settle(outcome(d, reject, "declined"))
 			s.send(correction("again"))
 			s.settle(outcome(s.take(9, "again")[0], reject, "declined"))
+			s.waitsFor(d.MessageID+1, "dead_letter#3")
+			equal(s.w.t, s.w.stopped().Groups[0].DeadLetter, 3)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,9 +68,8 @@ func TestReplacementTakesThePlaceOfTheFailedJob(t *testing.T) {
 
 func TestOnlyACorrectionTakesThePlaceOfADeadLetter(t *testing.T) {
 	for name, entries := range map[string][]entry{
-		"plain send":                  {forOrder(unique("new", "k"))},
-		"replacement of a plain send": {forOrder(unique("new", "k")), correction("newer")},
-		"another key":                 {forOrder(replacing("new", "other"))},
+		"plain send":  {forOrder(unique("new", "k"))},
+		"another key": {forOrder(replacing("new", "other"))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, s, d := paying(t, nil)

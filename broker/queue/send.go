@@ -302,7 +302,7 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 		return original, a
 	}
 	if dead := q.DeadToCorrect(key); dead != nil && job.corrects(dead) {
-		a.Failed = dead
+		a.Failed = append(a.Failed, dead)
 	}
 	if !job.replace {
 		return nil, a
@@ -315,8 +315,8 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 		if j.HasPosition() {
 			a.Replaced = j
 		}
-		if a.Failed == nil && j.Failed() {
-			a.Failed = j
+		if j.Failed() {
+			a.Failed = append(a.Failed, j)
 		}
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
 		s.replaced = append(s.replaced, f.remove(batch, j, ending{state: wire.QueueJobStateCancelled}))

@@ -80,3 +80,29 @@ func TestManyDeadLettersAreSupersededAcrossACrash(t *testing.T) {
 		})
 	}
 }
+
+func TestDeadChildIsNotRetriedBesideTheCorrectionOfItsFlow(t *testing.T) {
+	w := newWorld(t, nil)
+	s := w.stating()
+	fail := func(root, child string) (childID uint64) {
+		s.send(replacing(root, "k"))
+		d := s.fanOut(s.take(9, root)[0], child)[0]
+		s.settle(outcome(d, reject, "declined"))
+		w.Settle()
+		return d.MessageID
+	}
+	old := fail("pay1", "card1")
+	id := s.send(delayedBy(hourMs, replacing("later", "k")))
+	equal(t, s.retryDead(old), wire.CodeQueueRetryBlocked)
+	equal(t, s.retry(old).Skipped, 1)
+	equal(t, s.cancel(id), 0)
+	fail("pay2", "card2")
+	equal(t, w.retryAll().Count, 1)
+	equal(t, s.drain(), "card2 pay2")
+	s = s.restart()
+	s.Wanted |= wire.CapJobStates
+	equal(t, s.record(old).Superseded, true)
+	equal(t, w.retryAll(), adminapi.Changed{Skipped: 2, SkippedSuperseded: 2})
+	equal(t, s.retryDead(old), 0)
+	equal(t, s.drain(), "card1")
+}

@@ -18,7 +18,7 @@ var waitWords = map[string]string{
 	"backoff":      "its next attempt after a failure",
 	"room":         "room for its next step",
 	"step":         "a step of its flow",
-	"dead_letter":  "a retry or drop of the dead letter that holds its group",
+	"dead_letter":  "a correction, retry or drop of the dead letter that holds its group",
 	"group":        "an earlier job of its group",
 	"unique_key":   "the job that it has replaced",
 	"group_paused": "the end of its group's pause",

@@ -109,11 +109,22 @@ func (t *chains) scanDead(group string, visit func(deadLetter) bool) {
 func (t *chains) firstDead(group string) (first *Job) {
 	t.scanDead(group, func(x deadLetter) bool {
 		if x.class == holding {
-			first = x.job
+			first = t.newestAt(x)
 		}
 		return false
 	})
 	return first
+}
+
+// newestAt returns the newest of the dead letters that share the place of an entry of deadInGroups. That one has the
+// latest correction of their work, so it is the one to retry.
+func (t *chains) newestAt(x deadLetter) (newest *Job) {
+	x.id = math.MaxUint64
+	t.deadInGroups.Descend(x, func(last deadLetter) bool {
+		newest = last.job
+		return false
+	})
+	return newest
 }
 
 // newestDead returns the newest dead letter with a unique key that is not superseded, or nil.

@@ -74,7 +74,7 @@ func (t *chains) deadOfDepthBefore(j *Job, class deadClass, depth uint8) (dead *
 			return false
 		}
 		if !j.passes(x.job) && (!deeper || x.id < end.placeID) {
-			dead = x.job
+			dead = t.newestAt(x)
 		}
 		return dead == nil
 	})

@@ -27,10 +27,10 @@ func (j *Job) ownJoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
 
 // Arrival is what Arrange must know of a send.
 type Arrival struct {
-	Replaced    *Job // that the new job has cancelled while it had a position, or nil
-	Failed      *Job // whose place the new job may take, or nil
-	RunAt       bool // its delay was given as a time
-	StoresShift bool // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
+	Replaced    *Job   // that the new job has cancelled while it had a position, or nil
+	Failed      []*Job // of which the new job takes the earliest place that it may
+	RunAt       bool   // its delay was given as a time
+	StoresShift bool   // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
 }
 
 // Arrange gives a new job with a group or a unique key its place, before Add. A replacement inherits
@@ -53,8 +53,10 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 		}
 	}
 	d.SetExtras(x)
-	if q.mayTakePlace(j, a.Failed) {
-		j.Details = atPlaceOf(a.Failed, d)
+	for _, old := range a.Failed {
+		if q.mayTakePlace(j, old) {
+			j.Details = atPlaceOf(old, j.Details)
+		}
 	}
 }
 

@@ -28,7 +28,8 @@ func (j *Job) placeWith(d *rows.Details) (joinMs int64, id uint64) {
 // joinsLater reports whether a delayed job with these details is outside its chains until its delay ends.
 func (j *Job) joinsLater(d *rows.Details) bool { return !j.requeued(d) && !d.Placed() }
 
-// Failed reports whether a replacement may take the place of a job that is not reserved.
+// Failed reports whether a replacement may take the place of a job that is not reserved. Besides a failure, any run
+// counts that has not completed: the job may have snoozed, or wait for a child that keeps failing.
 func (j *Job) Failed() bool {
 	switch j.state {
 	case Dead:
@@ -40,13 +41,14 @@ func (j *Job) Failed() bool {
 			return false
 		}
 	}
-	return j.Placed() || j.Attempts > 0 || j.LastErrorBytes() > 0
+	hasRun := j.token != 0 || j.Awaits() != "" || j.ReadyMs > j.DueMs && !j.ChosenTime() // a restart forgets the token
+	return hasRun || j.Placed() || j.Attempts > 0 || j.LastErrorBytes() > 0
 }
 
 // DeadToCorrect returns the newest dead letter with a unique key, or the job that is about to become it. It returns
-// nil if a newer job has the key, or that dead letter is superseded or has not been due.
+// nil if that dead letter is superseded or has not been due. q may be nil.
 func (q *Queue) DeadToCorrect(key string) (dead *Job) {
-	if q.chains == nil {
+	if q == nil || q.chains == nil {
 		return nil
 	}
 	dead = q.newestDead(key)
@@ -58,9 +60,6 @@ func (q *Queue) DeadToCorrect(key string) (dead *Job) {
 		}
 	}
 	if dead == nil || dead.erased || !dead.Failed() {
-		return nil
-	}
-	if owners := q.Owners(key); len(owners) > 0 && owners[len(owners)-1].ID > dead.ID {
 		return nil
 	}
 	return dead

@@ -63,8 +63,34 @@ func (b *Backlog) markDead(batch *store.Batch, j *Job, change func(*wire.QueueSt
 	j.Save(batch, Dead, j.Details)
 }
 
-// Superseded reports whether the job is a dead letter, and a newer job with its unique key has completed.
+// Root returns the job's first ancestor that is still in its queue, or else the job. Only the root of a flow can have a
+// unique key.
+func (j *Job) Root() *Job {
+	if step, isChild := j.Extras().Parent.Step(); isChild {
+		if parent := j.Queue.backlog.Queue(step.Path).Find(step.ID); parent != nil {
+			return parent.Root()
+		}
+	}
+	return j
+}
+
+// Correction returns the newest job, unfinished or dead, that has taken the unique key of a dead letter, or nil.
+func (j *Job) Correction() *Job {
+	if key := j.Extras().Unique; j.state == Dead && key != "" {
+		if newest := j.Queue.FindUnique(key); newest != nil && newest.ID > j.ID {
+			return newest
+		}
+	}
+	return nil
+}
+
+// Superseded reports whether the job is a dead letter, and a newer job with its unique key has completed. A dead
+// descendant is superseded with its root.
 func (j *Job) Superseded() (superseded bool) {
+	if j.state != Dead {
+		return false
+	}
+	j = j.Root()
 	key := j.Extras().Unique
 	if j.state != Dead || key == "" {
 		return false
