@@ -274,14 +274,10 @@ func (w *walk) finish(f *family, done func(error)) {
 // passesOver reports whether requeueing leaves a dead letter because it is superseded.
 func (w *walk) passesOver(j *backlog.Job) bool { return !w.named && j.Superseded() }
 
-// leavesToNewerFlow reports whether requeueing skips a dead descendant, as it would skip its root: for an unfinished job
-// with the root's unique key, and unless it is named also for a newer dead letter.
+// leavesToNewerFlow reports whether requeueing skips a dead descendant that it has not been given by id, because a newer
+// job has its dead root's unique key.
 func (w *walk) leavesToNewerFlow(j *backlog.Job) bool {
-	if j.Depth() == 0 {
-		return false
-	}
-	newer := j.Root().Correction()
-	return newer != nil && (!w.named || newer.State() != backlog.Dead)
+	return !w.named && j.Depth() > 0 && j.Root().Correction() != nil
 }
 
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.

@@ -94,7 +94,7 @@ func TestDeadChildIsNotRetriedBesideTheCorrectionOfItsFlow(t *testing.T) {
 	old := fail("pay1", "card1")
 	id := s.send(delayedBy(hourMs, replacing("later", "k")))
 	equal(t, s.retryDead(old), wire.CodeQueueRetryBlocked)
-	equal(t, s.retry(old).Skipped, 1)
+	equal(t, w.retryAll(), adminapi.Changed{Skipped: 2, SkippedBroken: 1})
 	equal(t, s.cancel(id), 0)
 	fail("pay2", "card2")
 	equal(t, w.retryAll().Count, 1)
