@@ -65,7 +65,8 @@ func (c *chores) add(f *family, chore flow.Chore, n *flow.Node, step *flow.Step)
 		}
 		c.fail(f, f.attempts.decide(n.Job, e))
 	case flow.Revive:
-		if !n.Job.Superseded() && n.Job.StartRevival(&c.batch) {
+		supersededRoot := n.Job.Depth() == 0 && n.Job.Superseded() // only a retry by its own id requeues that
+		if !supersededRoot && n.Job.StartRevival(&c.batch) {
 			c.revived = append(c.revived, n.Job)
 		}
 	case flow.CloseAfter:
