@@ -64,6 +64,10 @@ func (p *Program) Run(args []string, env func(string) string, stdout, errorOutpu
 	stderr := newOutput(errorOutput)
 	defer stderr.close()
 	c, action, err := config.Load(p.withBrokerFlags(args), env, stdout)
+	if err == nil && action == config.Serve {
+		// By default a write to a standard error that is not read any more ends the program, and every lease with it.
+		signal.Ignore(syscall.SIGPIPE)
+	}
 	var unknown []string
 	if c == nil || c.Dev == nil {
 		unknown = unknownVariables(env)
@@ -205,8 +209,6 @@ type server interface {
 
 // serve runs the broker until the first signal, then drains it; a second signal ends the grace at once (W-37).
 func (p *Program) serve(c *config.Config, log *slog.Logger, stdout io.Writer, stderr *output, signals <-chan os.Signal, manager string) int {
-	// By default a write to a standard error that is not read any more ends the program, and every lease with it.
-	signal.Ignore(syscall.SIGPIPE)
 	if slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Transport == config.TransportQUIC }) {
 		slog.SetDefault(log) // quic-go reports small UDP buffers through the standard logger
 	}
