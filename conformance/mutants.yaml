@@ -4184,9 +4184,9 @@
   edits:
   - file: broker/queue/internal/backlog/place.go
     find: |-
-      old == nil || !q.Policy().HoldOnDead
+      !q.Policy().HoldOnDead
     put: |-
-      old == nil || !q.Policy().HoldOnDead || fault("queue.replacement-takes-no-place")
+      !q.Policy().HoldOnDead || fault("queue.replacement-takes-no-place")
 
 - id: queue.replaced-job-returns
   side: broker

@@ -163,7 +163,7 @@ func (f *family) checkChildren(r pattern.Route, jobs []Job, p *parentStep) *doma
 	for i := range jobs {
 		p.adopt(f, &jobs[i], i == 0)
 	}
-	g, rejection := f.planSend(r, jobs, dedup.Verdict{})
+	g, rejection := f.planSend(&plan{}, r, jobs, dedup.Verdict{})
 	if rejection != nil {
 		return rejection
 	}

@@ -59,7 +59,7 @@ func (f *family) configure(r pattern.Route, req *wire.QueueConfigureRequest) (ba
 	case unavailable != nil:
 		return nil, unavailable
 	case q == nil:
-		if rejection := f.checkSend(r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
+		if rejection := f.checkSend(&plan{}, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
 			return nil, rejection
 		}
 	}

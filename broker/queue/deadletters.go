@@ -31,7 +31,7 @@ func (d *Domain) RetryDeadLetter(
 		if f.staysDead(j) {
 			return reject(wire.CodeQueueRetryBlocked, whyBroken(f.Flows.Node(j.ID).Step(j.Awaits())))
 		}
-		(&walk{operation: operation{named: true}}).revive(f, []*backlog.Job{j})
+		f.revive([]*backlog.Job{j})
 		return nil
 	})
 }

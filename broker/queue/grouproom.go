@@ -88,16 +88,10 @@ func (p *plan) checkGroup(q *backlog.Queue, job *Job) *domain.Rejection {
 		groupLimitName, limit, group, q.GroupWaiting(group), added))
 }
 
-// checkGroups rejects jobs of which one has no room in its group.
-func (f *family) checkGroups(r pattern.Route, jobs []Job) *domain.Rejection {
-	q := f.Jobs.Queue(r.Path())
-	if q.Policy().GroupMaxWaiting == 0 {
-		return nil
-	}
-	var p plan
-	p.add(f, r, jobs, false)
-	for i := range jobs {
-		if rejection := p.checkGroup(q, &jobs[i]); rejection != nil {
+// checkGroups rejects the plan's jobs if one has no room in its group.
+func (p *plan) checkGroups(f *family, r pattern.Route, jobs []Job) *domain.Rejection {
+	for i := 0; len(p.groups) > 0 && i < len(jobs); i++ {
+		if rejection := p.checkGroup(f.Jobs.Queue(r.Path()), &jobs[i]); rejection != nil {
 			return rejection
 		}
 	}

@@ -243,7 +243,7 @@ func (w *walk) changeBatch(f *family) (changed adminapi.Changed, more bool) {
 		changed.SkippedSuperseded = uint64(chosen - len(slice))
 		slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return f.staysDead(j) })
 		changed.SkippedBroken = uint64(chosen-len(slice)) - changed.SkippedSuperseded
-		slice = w.revive(f, slice)
+		slice = f.revive(slices.DeleteFunc(slice, w.leavesToNewer))
 		changed.Skipped = uint64(chosen - len(slice))
 		for _, j := range slice {
 			if j.DelayLeft() > 0 {
@@ -274,10 +274,10 @@ func (w *walk) finish(f *family, done func(error)) {
 // passesOver reports whether requeueing leaves a dead letter because it is superseded.
 func (w *walk) passesOver(j *backlog.Job) bool { return !w.named && j.Superseded() }
 
-// leavesToNewerFlow reports whether requeueing skips a dead descendant that it has not been given by id, because a newer
-// job has its dead root's unique key.
-func (w *walk) leavesToNewerFlow(j *backlog.Job) bool {
-	return !w.named && j.Depth() > 0 && j.Root().Correction() != nil
+// leavesToNewer reports whether requeueing skips a dead letter for a newer one with its unique key. It also skips a
+// descendant that it has not been given by id, if a newer job has its dead root's unique key.
+func (w *walk) leavesToNewer(j *backlog.Job) bool {
+	return w.newest[j.Extras().Unique] > j.ID || !w.named && j.Depth() > 0 && j.Root().Correction() != nil
 }
 
 // survey notes the newest dead letter of each unique key, which has the latest version of the work.
@@ -292,12 +292,10 @@ func (w *walk) survey(slice []*backlog.Job, more bool) {
 	}
 }
 
-// revive makes dead letters ready, and returns them without those that it skips for their unique keys.
-func (w *walk) revive(f *family, slice []*backlog.Job) []*backlog.Job {
+// revive makes dead letters ready, and returns them without those whose unique keys are taken.
+func (f *family) revive(slice []*backlog.Job) []*backlog.Job {
 	var batch store.Batch
-	slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool {
-		return w.leavesToNewerFlow(j) || w.newest[j.Extras().Unique] > j.ID || !j.StartRevival(&batch)
-	})
+	slice = slices.DeleteFunc(slice, func(j *backlog.Job) bool { return !j.StartRevival(&batch) })
 	f.Submit(batch, 0, func() {
 		f.publishRevivals(slice)
 		f.announce()

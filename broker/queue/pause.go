@@ -60,7 +60,7 @@ func (f *family) pause(r pattern.Route, group string, length time.Duration) (cha
 	case !f.domain.Stores(wire.CapJobSteering):
 		return change{}, reject(wire.CodeQueueFull, TextCannotSteer)
 	case q == nil:
-		if rejection := f.checkSend(r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
+		if rejection := f.checkSend(&plan{}, r, nil, dedup.Verdict{}); rejection != nil { // which counts the new queue
 			return change{}, rejection
 		}
 	}

@@ -127,7 +127,8 @@ func (d *Domain) send(
 			f.answerResend(f.Hold(s, call), v.Receipt, within)
 			return
 		}
-		if rejection := cmp.Or(f.checkSend(r, jobs, v), f.checkGroups(r, jobs)); rejection != nil {
+		var p plan
+		if rejection := cmp.Or(f.checkSend(&p, r, jobs, v), p.checkGroups(f, r, jobs)); rejection != nil {
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 			return
 		}
@@ -202,9 +203,10 @@ func (d *Domain) KeyLimits(s peer.Session, call peer.Call, _ pattern.Route, req 
 	})
 }
 
-// checkSend returns why jobs cannot be stored in a queue, or nil. v is about their idempotency key.
-func (f *family) checkSend(r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
-	g, rejection := f.planSend(r, jobs, v)
+// checkSend returns why jobs cannot be stored in a queue, or nil. It adds them to an empty plan. v is about their
+// idempotency key.
+func (f *family) checkSend(p *plan, r pattern.Route, jobs []Job, v dedup.Verdict) *domain.Rejection {
+	g, rejection := f.planSend(p, r, jobs, v)
 	if rejection != nil {
 		return rejection
 	}
@@ -212,11 +214,10 @@ func (f *family) checkSend(r pattern.Route, jobs []Job, v dedup.Verdict) *domain
 }
 
 // planSend is checkSend without the check for room, and returns the growth for that.
-func (f *family) planSend(r pattern.Route, jobs []Job, v dedup.Verdict) (g growth, _ *domain.Rejection) {
+func (f *family) planSend(p *plan, r pattern.Route, jobs []Job, v dedup.Verdict) (g growth, _ *domain.Rejection) {
 	if v.Code != 0 {
 		return g, reject(v.Code, v.Text)
 	}
-	var p plan
 	for i := range jobs {
 		if rejection := p.checkOptions(f, &jobs[i]); rejection != nil {
 			return g, rejection
@@ -315,7 +316,7 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 		if j.HasPosition() {
 			a.Replaced = j
 		}
-		if j.Failed() {
+		if j.YieldsPlace() {
 			a.Failed = append(a.Failed, j)
 		}
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()

@@ -44,22 +44,28 @@ func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool
 	if job.replace && slices.ContainsFunc(f.Jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.hasBegunFlow) {
 		job.replace = false
 	}
-	if rejection := f.checkGroups(r, []Job{job}); rejection != nil {
+	p, jobs := &plan{}, []Job{job}
+	err = s.check(p, r, jobs)
+	if rejection := p.checkGroups(f, r, jobs); rejection != nil {
 		return false, groupFullError(rejection.Text)
 	}
-	stored, err = s.add(batch, r, []Job{job})
+	if err != nil {
+		return false, err
+	}
+	stored = s.write(batch, r, jobs)
 	if stored && job.replace {
 		noteOccurrence(s.sent[len(s.sent)-1].last)
 	}
-	return stored, err
+	return stored, nil
 }
 
 // AddFirst is Add for as many of the first jobs as there is room for, and returns their number. The
 // error concerns the next one. It ignores group_max_waiting, because the caller limits its groups (S-98).
 func (s *Staging) AddFirst(batch *store.Batch, r pattern.Route, jobs []Job) (added int, err error) {
 	for n := len(jobs); added < len(jobs); n = min(n, len(jobs)-added) {
-		switch _, err := s.add(batch, r, jobs[added:added+n]); {
+		switch err := s.check(&plan{}, r, jobs[added:added+n]); {
 		case err == nil:
+			s.write(batch, r, jobs[added:added+n])
 			added += n
 		case n == 1:
 			return added, err
@@ -81,17 +87,21 @@ func (s *Staging) AwaitRoom(r pattern.Route, step int64, wake func()) {
 	}
 }
 
-func (s *Staging) add(batch *store.Batch, r pattern.Route, jobs []Job) (stored bool, err error) {
+func (s *Staging) check(p *plan, r pattern.Route, jobs []Job) error {
 	f := s.mailbox.Family
 	if f.Paused() {
-		return false, errFanout
+		return errFanout
 	}
-	if rejection := f.checkSend(r, jobs, dedup.Verdict{}); rejection != nil {
-		return false, errors.New(rejection.Text)
+	if rejection := f.checkSend(p, r, jobs, dedup.Verdict{}); rejection != nil {
+		return errors.New(rejection.Text)
 	}
-	sent := f.writeSend(batch, r, jobs, dedup.Use{})
+	return nil
+}
+
+func (s *Staging) write(batch *store.Batch, r pattern.Route, jobs []Job) (stored bool) {
+	sent := s.mailbox.Family.writeSend(batch, r, jobs, dedup.Use{})
 	s.sent = append(s.sent, sent)
-	return sent.last != nil, nil
+	return sent.last != nil
 }
 
 // Publish delivers the added jobs, whose batch must be durable, and empties the Staging. It takes

@@ -28,9 +28,9 @@ func (j *Job) placeWith(d *rows.Details) (joinMs int64, id uint64) {
 // joinsLater reports whether a delayed job with these details is outside its chains until its delay ends.
 func (j *Job) joinsLater(d *rows.Details) bool { return !j.requeued(d) && !d.Placed() }
 
-// Failed reports whether a replacement may take the place of a job that is not reserved. Besides a failure, any run
-// counts that has not completed: the job may have snoozed, or wait for a child that keeps failing.
-func (j *Job) Failed() bool {
+// YieldsPlace reports whether a replacement may take the place of a job that is not reserved. Besides a failure, any
+// run counts that has not completed: the job may have snoozed, or wait for a child that keeps failing.
+func (j *Job) YieldsPlace() bool {
 	switch j.state {
 	case Dead:
 		return j.holdClass(j.Details) != notYetDue || j.Queue.backlog.wallLeft(j) <= 0
@@ -59,15 +59,15 @@ func (q *Queue) DeadToCorrect(key string) (dead *Job) {
 			}
 		}
 	}
-	if dead == nil || dead.erased || !dead.Failed() {
+	if dead == nil || dead.erased || !dead.YieldsPlace() {
 		return nil
 	}
 	return dead
 }
 
-// mayTakePlace reports whether a job of the queue may take the place of an older one, which may be nil.
+// mayTakePlace reports whether a job of the queue may take the place of an older one.
 func (q *Queue) mayTakePlace(j, old *Job) bool {
-	if old == nil || !q.Policy().HoldOnDead || !q.backlog.StoresMarks() {
+	if !q.Policy().HoldOnDead || !q.backlog.StoresMarks() {
 		return false
 	}
 	group := j.Extras().Group

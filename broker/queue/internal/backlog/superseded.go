@@ -27,7 +27,7 @@ func (b *Backlog) Superseding() bool { return b.superseding.Len() > 0 }
 func (b *Backlog) SupersedeSlice(batch *store.Batch) (changed int) {
 	_, j, _ := b.superseding.PopMin()
 	changed = b.supersedeBefore(batch, j, j.Extras().Stored().CompletedGroup, bounds.StorageSliceMax)
-	if j.staysDead() {
+	if j.markable() {
 		b.markDead(batch, j, func(s *wire.QueueStoredJob) { s.SupersedesOlder = false })
 	}
 	return changed + 1
@@ -42,7 +42,7 @@ func (b *Backlog) supersedeBefore(batch *store.Batch, newer *Job, completedGroup
 			return false
 		}
 		more = len(older) == limit
-		if !more && x.job.staysDead() {
+		if !more && x.job.markable() {
 			older = append(older, x.job)
 		}
 		return !more
@@ -55,8 +55,8 @@ func (b *Backlog) supersedeBefore(batch *store.Batch, newer *Job, completedGroup
 	return len(older)
 }
 
-// staysDead reports whether the job is a dead letter that is not being requeued or removed.
-func (j *Job) staysDead() bool { return j.state == Dead && !j.reviving && !j.erased }
+// markable reports whether the job is a dead letter that is not being requeued or removed.
+func (j *Job) markable() bool { return j.state == Dead && !j.reviving && !j.erased }
 
 func (b *Backlog) markDead(batch *store.Batch, j *Job, change func(*wire.QueueStoredJob)) {
 	b.move(j, Dead, j.Marked(change))

@@ -119,11 +119,11 @@ func (x *diagnosis) examineLane(l *backlog.Lane, p domain.Payload) {
 		note(cause)
 		return
 	}
-	asked, walked := x.family.Matcher.HasWorker(q.Route)
+	missing, walked := x.family.LacksWorker(q)
 	x.walked += walked
 	served := false
 	switch {
-	case !asked && !q.Attended() && !q.Polled():
+	case missing:
 		note(wire.QueueStallCauseNoWorker)
 	case matching.Stranded(l):
 		note(wire.QueueStallCauseStranded)
