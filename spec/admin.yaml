@@ -555,16 +555,38 @@ paths:
         example: {groups: [{group: customer-7, waiting: 1200}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_search:
+    path: /v1/queues/search
+    handler: queue
+    audit: read
+    guarded: true
+    doc: "Examines one page of a queue's jobs, and returns those that match: unfinished jobs and dead letters by rising ID, and then finished jobs by falling ID. A job that finishes between two requests may be returned twice. One listing runs at a time; others wait for it."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {name: state, type: string, values: [all, unfinished, ready, delayed, blocked, suspended, running, reserved, dead, finished, completed, cancelled], example: all, doc: "Which jobs to examine: all, which is the default, unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled. Unfinished includes dead, blocked includes suspended, and reserved means running."}
+      - {name: text, type: string, example: "k", doc: "What the last error, body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
+      - {name: after, type: u64, example: "0", doc: "Examines only jobs with a higher ID."}
+      - {name: before, type: u64, example: "900", doc: "Examines only jobs with a lower ID."}
+      - {name: cursor, type: string, example: "u0", doc: "The member next of the previous page. The other parameters must stay the same, except limit."}
+      - {name: limit, type: u32, example: "100", doc: "How many to examine, at least 1. It is never more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: queue_search
+        doc: "The matches. A page may have none although more follow."
+        example: {messages: [{id: "7", state: dead, attempts: 5, sent_at: "2026-01-02T03:04:00.000Z", size: 2, body: aGk=, headers: [{name: tenant, value: acme}], last_error: "order 17 is locked", error_pattern: "order # is locked"}], finished: [], examined: 40, total: 40}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or a record is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   dead_search:
     path: /v1/queues/dead/search
     handler: queue
     audit: read
     guarded: true
-    doc: "Examines one page of a queue's dead letters, and returns those that match. One listing runs at a time; others wait for it."
+    doc: "Is /v1/queues/search for dead letters, with an ID as its cursor. One listing runs at a time; others wait for it."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
-      - {name: text, type: string, example: "k", doc: "What the error, body, group, unique key or a header must contain, in any case; or an ID. By default all match."}
+      - {name: text, type: string, example: "k", doc: "What the last error, body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
       - {name: after, type: u64, example: "0", doc: "Examines the dead letters with a higher ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "How many to examine, at least 1. It is never more than admin_page_items_max, which is the default."}
     answers:
@@ -750,6 +772,7 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
       - {name: ids, type: ids, required: true, or_body: true, example: "7,9", doc: "Comma-separated message IDs, or all. Send a long list in the body instead of the URL."}
+      - {name: skip_superseded, type: bool, example: "false", doc: "If true, it skips a superseded dead letter even if ids names it."}
     answers:
       - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 3, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
@@ -1251,8 +1274,17 @@ types:
     fields:
       - {name: group, type: string, doc: "Its name."}
       - {name: waiting, type: u64, doc: "Its jobs that are neither running nor dead, which count for group_max_waiting."}
-  dead_search:
+  queue_search:
     doc: One page of a search.
+    fields:
+      - {name: messages, type: list<queue_message>, doc: "The unfinished jobs and dead letters that match, each with the first 200 bytes of its body."}
+      - {name: finished, type: list<queue_job>, doc: "The finished jobs that match, each with the first 200 bytes of its result."}
+      - {name: examined, type: u64, doc: "Jobs that this page has examined."}
+      - {name: total, type: u64, doc: "Jobs of the queue in that state. For completed and cancelled, this and examined count all finished jobs."}
+      - {name: unsearched_bodies, type: u64, optional: true, doc: "Examined jobs that did not match, and whose body was not searched because it is larger than one record."}
+      - {name: next, type: string, optional: true, doc: "If more jobs follow, the parameter cursor of the next page."}
+  dead_search:
+    doc: One page of a search for dead letters.
     fields:
       - {name: messages, type: list<queue_message>, doc: "The matches, each with the first 200 bytes of its body."}
       - {name: examined, type: u64, doc: "Dead letters that this page has examined."}
@@ -1321,10 +1353,11 @@ types:
       - {name: completed, type: u64, doc: "Those that have completed."}
       - {name: suspended, type: u64, doc: "Those that wait for a step."}
       - {name: dead, type: u64, doc: "Those that are dead letters."}
+      - {name: failing, type: u64, optional: true, doc: "Those that wait for their next attempt after a failure."}
       - {name: dead_causes, type: u64, doc: "Dead letters that break the flow, and did not die of another job."}
       - {name: cancelled_causes, type: u64, doc: "Cancelled jobs that break the flow for good."}
       - {name: partial, type: bool, doc: "Whether the flow is too large to examine, so that the counts are lower bounds."}
-      - {name: jobs, type: list<flow_job>, doc: "By ID: the requested job, five causes of each kind, the jobs above them, and five jobs of each step, failed and unfinished ones first."}
+      - {name: jobs, type: list<flow_job>, doc: "By ID: the requested job, five causes of each kind, five failing jobs, the jobs above them, and five jobs of each step, failed and unfinished ones first."}
       - {name: value, type: string, optional: true, doc: "The value of the requested step in base64."}
       - {name: failure, type: string, optional: true, doc: "The failure of the requested step: the type of its error, and the reason."}
   flow_job:
@@ -1336,6 +1369,7 @@ types:
       - {name: attempts, type: u32, doc: "Its failed attempts, while it is in its queue."}
       - {name: last_error, type: string, optional: true, doc: "Why its last attempt failed, or why it is dead."}
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
+      - {name: failing, type: bool, optional: true, doc: "True if it is delayed because it waits for its next attempt after a failure."}
       - {name: died_of_step, type: bool, optional: true, doc: "True if it is dead because that step is broken."}
       - {name: cause, type: bool, optional: true, doc: "True for the first five dead and the first five cancelled jobs that break the flow."}
       - {name: dependents, type: u32, doc: "Steps of other jobs that it belongs to."}

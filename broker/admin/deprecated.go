@@ -165,6 +165,10 @@ func (f queueFunctions) QueueFlow(ctx context.Context, p *admindispatch.QueueFlo
 	return f.Flows.Show(ctx, p.Family, p.Route, p.ID, p.Step)
 }
 
+func (queueFunctions) QueueSearch(context.Context, *admindispatch.QueueSearch) (adminapi.QueueSearch, error) {
+	return adminapi.QueueSearch{}, &rejection{http.StatusNotFound, "path.unknown", errors.New("this path needs Options.Queue")}
+}
+
 func (f queueFunctions) DeadSearch(ctx context.Context, p *admindispatch.DeadSearch) (adminapi.DeadSearch, error) {
 	return f.Steering.SearchDead(ctx, p.Family, p.Route, p.Text, p.After, min(orAll(p.Limit), bounds.AdminPageItemsMax))
 }
@@ -220,6 +224,9 @@ func (f queueFunctions) QueueFreeSlots(ctx context.Context, p *admindispatch.Que
 }
 
 func (f queueFunctions) DeadRetry(ctx context.Context, p *admindispatch.DeadRetry) (adminapi.Changed, error) {
+	if p.SkipSuperseded {
+		return adminapi.Changed{}, invalid("query", errors.New("skip_superseded needs Options.Queue"))
+	}
 	return f.RetryDead(ctx, p.Family, p.Route, p.Ids.Has)
 }
 

@@ -31,6 +31,7 @@ func (o Options) queuePages() map[string]http.Handler {
 		settings.AdminPathQueueDemand: reads(h.QueueDemand),
 		settings.AdminPathQueueJob:    reads(h.QueueJob),
 		settings.AdminPathQueueFlow:   reads(h.QueueFlow),
+		settings.AdminPathQueueSearch: reads(h.QueueSearch),
 		settings.AdminPathDeadSearch:  reads(h.DeadSearch),
 
 		settings.AdminPathQueueConfigure: changes(o, h.QueueConfigure),

@@ -118,7 +118,9 @@ func (o operator) QueuePurge(ctx context.Context, p *admindispatch.QueuePurge) (
 
 // DeadRetry makes dead letters ready again.
 func (o operator) DeadRetry(ctx context.Context, p *admindispatch.DeadRetry) (adminapi.Changed, error) {
-	return o.domain.change(ctx, p.Family, p.Route, retrying(p.Ids.Has, !p.Ids.All))
+	retry := retrying(p.Ids.Has, !p.Ids.All)
+	retry.skipsSuperseded = p.SkipSuperseded
+	return o.domain.change(ctx, p.Family, p.Route, retry)
 }
 
 // DeadDrop removes dead letters.

@@ -26,6 +26,8 @@ type operation struct {
 	freeSlots bool                    // it leaves no stub, and removes stubs
 	named     bool                    // its dead letters were chosen by id, so it requeues superseded ones too
 	purges    bool                    // it then deletes the queue's records too
+
+	skipsSuperseded bool // although they are named
 }
 
 // retrying makes the chosen dead letters ready again.
@@ -272,7 +274,9 @@ func (w *walk) finish(f *family, done func(error)) {
 }
 
 // passesOver reports whether requeueing leaves a dead letter because it is superseded.
-func (w *walk) passesOver(j *backlog.Job) bool { return !w.named && j.Superseded() }
+func (w *walk) passesOver(j *backlog.Job) bool {
+	return (!w.named || w.skipsSuperseded) && j.Superseded()
+}
 
 // leavesToNewer reports whether requeueing skips a dead letter for a newer one with its unique key. It also skips a
 // descendant that it has not been given by id, if a newer job has its dead root's unique key.

@@ -9,6 +9,9 @@ import (
 
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 func (w world) search(text string, after uint64, limit int) adminapi.DeadSearch {
@@ -39,6 +42,73 @@ func TestSearchSaysHowFarItHasLooked(t *testing.T) {
 	equal(t, summary(w.search("voice", 2, 2)), `[3] 2/4 ""`)
 	equal(t, summary(w.search("", math.MaxUint64, 2)), `[] 0/4 ""`)
 	equal(t, summary(must(queue.SearchDead(t.Context(), w.Queue(), 2, routeOf(jobs), "", 0, 9))), `[] 0/0 ""`)
+}
+
+// found follows a search to its end, and returns the IDs of each page.
+func (w world) found(p admindispatch.QueueSearch) string {
+	p.Family, p.Route = 1, routeOf(jobs)
+	for pages := ""; ; {
+		page := must(w.Queue().Admin().QueueSearch(w.t.Context(), &p))
+		var ids []string
+		for _, m := range page.Messages {
+			ids = append(ids, m.ID)
+		}
+		for _, r := range page.Finished {
+			ids = append(ids, r.ID)
+		}
+		pages += fmt.Sprint(ids)
+		if page.Next == "" {
+			return fmt.Sprint(pages, " of ", page.Total)
+		}
+		p.Cursor = page.Next
+	}
+}
+
+func TestSearchCoversEveryState(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.controlling()
+	keep := admindispatch.QueueConfigure{
+		Family: 1, Route: routeOf(jobs), Request: wire.QueueConfigureRequest{KeepFinished: 3_600_000, HasKeepFinished: true},
+	}
+	must(w.Queue().Admin().QueueConfigure(t.Context(), &keep))
+	s.send(unique("a", "invoice"), plain("b")[0], plain("c")[0], plain("d")[0], plain("e")[0], plain("f")[0], plain("g")[0])
+	equal(t, s.free(2, false), 0)
+	taken := s.take(4, "a c d e")
+	s.settle(outcome(taken[0], complete, ""), outcome(taken[1], reject, "broken"), outcome(taken[2], wire.QueueOutcomeRetry, "broken"))
+	equal(t, s.Call(wire.TypeQueueAwaitStep, &wire.QueueAwaitStepRequest{
+		Route: jobs, MessageID: 5, Token: taken[3].Token, Name: "Approval",
+	}, &wire.QueueAwaitStepReply{}), 0)
+	s.take(1, "f")
+	type query = admindispatch.QueueSearch
+	for state, want := range map[string]string{
+		"": "[3 4 5 6 7 2 1] of 7", "all": "[3 4 5 6 7 2 1] of 7", "unfinished": "[3 4 5 6 7] of 5", "ready": "[7] of 1",
+		"delayed": "[4] of 1", "blocked": "[5] of 1", "suspended": "[5] of 1", "running": "[6] of 1", "reserved": "[6] of 1",
+		"dead": "[3] of 1", "finished": "[2 1] of 2", "completed": "[1] of 2", "cancelled": "[2] of 2",
+	} {
+		equal(t, w.found(query{State: state}), want)
+	}
+	for text, want := range map[string]string{"approv": "[5]", "VOICE": "[1]", "2": "[2]", "broken": "[3 4]"} {
+		equal(t, w.found(query{Text: text}), want+" of 7")
+	}
+	equal(t, w.found(query{Limit: 3}), "[3 4 5][6 7 2][1] of 7")
+	equal(t, w.found(query{Limit: 5}), "[3 4 5 6 7][2 1] of 7")
+	equal(t, w.found(query{Limit: 2, After: 1, Before: 6, HasBefore: true}), "[3 4][5 2] of 7")
+	equal(t, w.found(query{HasBefore: true}), "[] of 7")
+	for _, cursor := range []string{"7", "u", "x7", "f-1"} {
+		_, err := w.Queue().Admin().QueueSearch(t.Context(), &query{Family: 1, Route: routeOf(jobs), Cursor: cursor})
+		equal(t, err != nil, true)
+	}
+}
+
+func TestSearchCountsOnlyJobsOfItsStateTowardsAPage(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.controlling()
+	for range bounds.AdminPageItemsMax + 1 {
+		s.send(plain("a")...)
+	}
+	s.send(grouped("b1", "b2")...)
+	equal(t, w.found(admindispatch.QueueSearch{State: "blocked"}), "[1003] of 1")
+	equal(t, w.found(admindispatch.QueueSearch{Text: "b2", Limit: 5000}), "[][1003] of 1003")
 }
 
 func TestErrorsThatDifferInNumbersOrIDsHaveOnePattern(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -29,6 +30,18 @@ func TestCompletionSupersedesOlderDeadLetters(t *testing.T) {
 	s.settle(outcome(s.take(9, "pay")[0], reject, "declined"))
 	w.PowerCut(0)
 	equal(t, w.stating().byKey("k").ID, d.MessageID)
+}
+
+func TestRetryByIDCanSkipSupersededDeadLetters(t *testing.T) {
+	w, s, d := paying(t, nil)
+	s.settle(outcome(d, reject, "declined"))
+	s.send(correction("new"))
+	equal(t, s.drain(), "new ship")
+	p := admindispatch.DeadRetry{Family: 1, Route: routeOf(jobs), SkipSuperseded: true}
+	p.Ids.Listed = map[uint64]bool{d.MessageID: true}
+	equal(t, must(w.Queue().Admin().DeadRetry(t.Context(), &p)), adminapi.Changed{Skipped: 1, SkippedSuperseded: 1})
+	p.SkipSuperseded = false
+	equal(t, must(w.Queue().Admin().DeadRetry(t.Context(), &p)).Count, 1)
 }
 
 func TestCompletionInAnotherGroupLeavesTheHold(t *testing.T) {

@@ -407,7 +407,7 @@ var dataPaths = []string{
 	settings.AdminPathQueueConfigure, settings.AdminPathQueueGroups, settings.AdminPathQueueJob, settings.AdminPathQueueFinished,
 	settings.AdminPathQueueRunNow, settings.AdminPathDeadAdd, settings.AdminPathQueueFreeSlots, settings.AdminPathDeadSearch,
 	settings.AdminPathQueuePause, settings.AdminPathQueueStoppedGroups, settings.AdminPathQueueResume,
-	settings.AdminPathQueueLargestGroups,
+	settings.AdminPathQueueLargestGroups, settings.AdminPathQueueSearch,
 	settings.AdminPathQueueSignal, settings.AdminPathQueueFlow, settings.AdminPathQueueFlowRetry, settings.AdminPathQueueDemand,
 }
 

@@ -1552,7 +1552,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x6c74cf761021ffe2n;
+var specFingerprint = 0xfbfca2449c80b711n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -5330,22 +5330,22 @@ var InventoryObserver = class {
     const number = ++this.#begun;
     this.#changed = /* @__PURE__ */ new Map();
     this.#move(this.#now.reason);
-    const found = [];
+    const found2 = [];
     let revision = 0;
     const { listings } = this.#engine.service(LeaseService);
     await listings.enter(signal);
     try {
       for await (const page of leasePages(this.#engine, session, this.selector.text, { pageSize, signal })) {
         const seen = this.#engine.clock.now();
-        for (const entry of page.items) found.push({ entry, seen });
-        if (found.length > maxItems) throw tooLarge();
+        for (const entry of page.items) found2.push({ entry, seen });
+        if (found2.length > maxItems) throw tooLarge();
         revision = page.revision;
       }
     } finally {
       listings.leave();
     }
     signal.throwIfAborted();
-    this.#install(number, sorted(found), revision, session.lifetime);
+    this.#install(number, sorted(found2), revision, session.lifetime);
   }
   /** Makes a listing the view, together with the changes that are newer. */
   #install(number, listed, revision, brokerLifetime) {
@@ -7052,9 +7052,9 @@ function meter(share2) {
   return bar;
 }
 function find2(query, within = document) {
-  const found = within.querySelector(query);
-  if (found === null) throw new Error(`the document has no ${query}`);
-  return found;
+  const found2 = within.querySelector(query);
+  if (found2 === null) throw new Error(`the document has no ${query}`);
+  return found2;
 }
 function setText(target2, text) {
   if (target2.textContent !== text) target2.textContent = text;
@@ -7140,6 +7140,7 @@ var queuePausePath = "/v1/queues/pause";
 var queuePurgePath = "/v1/queues/purge";
 var queueResumePath = "/v1/queues/resume";
 var queueRunNowPath = "/v1/queues/run";
+var queueSearchPath = "/v1/queues/search";
 var queueSignalPath = "/v1/queues/signal";
 var rpcRoutesPath = "/v1/rpc/routes";
 var schedulesPath = "/v1/schedules";
@@ -8883,9 +8884,9 @@ var ContentView = class extends View {
     const mayBeCut = (value) => typeof value === "string" && value.length > previewMax;
     if (!Object.values(item).some(mayBeCut)) return item;
     const query = { family: await this.family(signal), route: this.get("route"), ...at(item) };
-    const [found] = (await this.connection.list(path, items, query, 1, signal)).items;
-    if (found === void 0 || key2(found) !== key2(item)) throw new Error("it was removed meanwhile");
-    return found;
+    const [found2] = (await this.connection.list(path, items, query, 1, signal)).items;
+    if (found2 === void 0 || key2(found2) !== key2(item)) throw new Error("it was removed meanwhile");
+    return found2;
   }
 };
 
@@ -8915,6 +8916,7 @@ var tones2 = {
   unknown: "plain",
   ready: "plain",
   delayed: "plain",
+  failing: "bad",
   blocked: "wait",
   suspended: "plain",
   running: "busy",
@@ -8930,10 +8932,15 @@ function stateBadge(state) {
   return badge(tones2[stateWord(state)], stateWord(state));
 }
 var supersededMeans = "A newer job with its unique key has completed, so its work is probably done.";
+function isFailing({ failing, waits = [] }) {
+  return failing ?? waits.some(({ cause }) => cause === "backoff");
+}
 function jobBadge(job) {
   const { state, awaited_step, superseded } = job;
   if (superseded)
     return Object.assign(badge(tones2.superseded, "superseded"), { title: `A dead letter. ${supersededMeans}` });
+  if (isFailing(job))
+    return Object.assign(badge(tones2.failing, "failing"), { title: "It waits for its next attempt after a failure." });
   return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
 }
 
@@ -9037,20 +9044,20 @@ function report(change, subject, answer) {
 function remarks(answer) {
   const { skipped = 0, skipped_broken: broken = 0, skipped_superseded: superseded = 0, delayed = 0, ready_at } = answer;
   const taken = skipped - broken - superseded;
-  const found = [];
+  const found2 = [];
   if (delayed > 0) {
     const until3 = ready_at ? `${delayed > 1 ? ", the first" : ""} until ${moment(ready_at)}` : "";
-    found.push(`${counted(delayed, "job is", "jobs are")} still delayed${until3}. "Run job now" ends a delay.`);
+    found2.push(`${counted(delayed, "job is", "jobs are")} still delayed${until3}. "Run job now" ends a delay.`);
   }
-  if (taken > 0) found.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
-  if (broken > 0) found.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
+  if (taken > 0) found2.push(`Skipped ${count(taken)} whose unique key an unfinished job has.`);
+  if (broken > 0) found2.push(`Skipped ${count(broken)} whose step is still broken: retry the flow instead.`);
   if (superseded > 0) {
-    found.push(
+    found2.push(
       `Skipped ${count(superseded)} superseded by a newer, completed job with the same unique key.`,
       'To run one anyway, open it and choose "Retry job".'
     );
   }
-  return found;
+  return found2;
 }
 
 // src/views/flow_parts.ts
@@ -9065,6 +9072,12 @@ function queueLink({ family }, { route, id }) {
 }
 function jobAnchor(shown, job) {
   return element("a", { href: flowLink(shown, job) }, `job ${job.id} in ${queueName(job)}`);
+}
+var errorShown = 160;
+function failedJobLine(shown, job) {
+  const { last_error: error = "" } = job;
+  const why = job.state === "cancelled" ? "It cannot be retried, so the jobs that need it cannot resume." : printable2(error.slice(0, errorShown)) + (error.length > errorShown ? "\u2026" : "");
+  return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
 }
 function queueName({ route }) {
   return printable2(route.replace("queue://", ""));
@@ -9134,6 +9147,18 @@ var FlowActions = class {
   signalButton() {
     if (this.shown === void 0 || !inQueue(this.shown.chosen)) return "";
     return button("Send signal", () => this.shown && void this.#signal(this.shown));
+  }
+  /** Returns the button, or the empty string unless the chosen job is failing. */
+  runNowButton() {
+    if (!this.shown?.chosen.failing) return "";
+    return button("Run job now", () => this.shown && void this.#runNow(this.shown), "primary");
+  }
+  #runNow(shown) {
+    const { route, id } = shown.chosen;
+    return this.#change(shown, { verb: `Run job ${id} now`, text: runNow.effect }, async () => {
+      const changed2 = await this.#connection.change(runNow.path, { ids: id, family: shown.family, route });
+      return report(runNow, `job ${id}`, changed2);
+    });
   }
   #retry(shown) {
     const { family, flow: flow2, chosen } = shown;
@@ -9248,17 +9273,144 @@ var FlowSection = class {
     this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element("a", { href: flowLink(shown, chosen) }, "Show the flow");
+    const failing = shown.flow.jobs.filter((job) => job.failing && job !== chosen);
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
       element("h4", {}, "Flow"),
       element("div", { class: "fields" }, this.#actions.retryButton(), this.#actions.signalButton(), picture),
+      ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element("p", { class: "note" }, `The flow also shows ${counted(earlier, "earlier step")}.`) : "",
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),
       factList(relations(shown))
     );
   }
 };
+
+// src/views/search.ts
+var firstRows2 = 100;
+var firstDeadRows = 1e3;
+var moreFactor2 = 10;
+var examinedAtOnce = 1e5;
+var freshMs = 1e4;
+var restFactor2 = 10;
+var JobSearch = class {
+  #connection;
+  #matchesOf;
+  #noun;
+  #pages = [];
+  #rows = 0;
+  #budget = examinedAtOnce;
+  #outdated = false;
+  #endedAt = 0;
+  #tookMs = 0;
+  /** Noun is what people call one of the jobs. */
+  constructor(connection2, noun, matchesOf) {
+    this.#connection = connection2;
+    this.#noun = noun;
+    this.#matchesOf = matchesOf;
+  }
+  get matches() {
+    return this.#pages.flatMap(this.#matchesOf);
+  }
+  /** Has the next update find more. */
+  extend() {
+    if (found(this.#pages) >= this.#rows) this.#rows = Math.min(this.#rows * moreFactor2, rowsMax);
+    this.#budget = examined(this.#pages) + examinedAtOnce;
+  }
+  /** Has the next update begin again. */
+  invalidate() {
+    this.#outdated = true;
+  }
+  /**
+   * Brings the matches up to date. Dead is the queue's present number of dead letters. It returns false if the cluster's
+   * leader runs a release that cannot search these jobs.
+   */
+  async update(query, signal, dead = 0) {
+    this.#rows ||= query.state === "dead" ? firstDeadRows : firstRows2;
+    const began = performance.now();
+    const extending = this.#wantsMore(this.#pages);
+    const again = this.#outdated || this.#pages.length === 0 || !extending && this.#due(query, dead);
+    if (!again && !extending) return true;
+    this.#outdated = false;
+    const pages = again ? [] : [...this.#pages];
+    try {
+      do {
+        const limit = query.text ? "" : String(this.#rows - found(pages));
+        pages.push(await this.#page({ ...query, max_bytes: "", limit }, pages.at(-1)?.next ?? "", signal));
+      } while (this.#wantsMore(pages));
+    } catch (error) {
+      this.#outdated ||= again;
+      if (isUnknownPath(error)) return false;
+      throw error;
+    }
+    signal.throwIfAborted();
+    this.#pages = pages;
+    this.#endedAt = performance.now();
+    this.#tookMs = (again ? 0 : this.#tookMs) + this.#endedAt - began;
+    return true;
+  }
+  /** Returns some of the matches as the rows of a view, and says how far the search has looked. */
+  loaded(query, items = this.matches) {
+    const { next: next2, total = 0 } = this.#pages.at(-1) ?? {};
+    const canContinue = next2 !== void 0 && found(this.#pages) < rowsMax;
+    const shown = `${count(items.length)} shown`;
+    if (!searches(query)) {
+      const summary2 = `${shown}${next2 ? ", and more follow" : ""}`;
+      return { items, summary: summary2, empty: `There are no ${this.#noun}s here.`, more: canContinue ? "Show more" : "" };
+    }
+    const seen = examined(this.#pages);
+    const large = sum2(this.#pages, (page) => page.unsearched_bodies ?? 0);
+    const range = `${query.after ? `, after ID ${query.after}` : ""}${query.before ? `, before ID ${query.before}` : ""}`;
+    const sentences = [`${shown}. Searched ${count(seen)} of ${counted(Math.max(total, seen), this.#noun)}${range}.`];
+    if (large > 0) sentences.push(`Bodies too large to search: ${count(large)}.`);
+    if (next2 && !canContinue) sentences.push("The table is full: narrow the search, or start from an ID.");
+    return {
+      items,
+      summary: sentences.join(" "),
+      empty: total > 0 ? `No ${this.#noun} matches${next2 ? " so far" : ""}.` : `There are no ${this.#noun}s.`,
+      more: canContinue ? "Search further" : ""
+    };
+  }
+  #wantsMore(pages) {
+    return pages.at(-1)?.next !== void 0 && found(pages) < this.#rows && examined(pages) < this.#budget;
+  }
+  #due(query, dead) {
+    if (!searches(query)) return true;
+    const age = performance.now() - this.#endedAt;
+    const mayDiffer = query.state !== "dead" || dead !== this.#pages[0]?.total || age > freshMs;
+    return mayDiffer && age > restFactor2 * this.#tookMs;
+  }
+  /** A leader with an older release can still search dead letters. */
+  async #page(query, cursor, signal) {
+    try {
+      return await this.#connection.get(queueSearchPath, { ...query, cursor }, signal);
+    } catch (error) {
+      if (!isUnknownPath(error) || query.state !== "dead") throw error;
+      const older = { ...query, state: "", after: cursor || (query.after ?? "") };
+      return { ...await this.#connection.get(deadSearchPath, older, signal), finished: [] };
+    }
+  }
+};
+function unsearched(query, all) {
+  if (!searches(query)) return all;
+  return { ...all, summary: `${all.summary}. None were searched: the cluster's leader runs an older release.` };
+}
+function searches(query) {
+  return Boolean(query.text) || query.state === "dead";
+}
+function isUnknownPath(error) {
+  return error instanceof AdminError && error.code === "path.unknown";
+}
+function sum2(pages, of) {
+  return pages.reduce((total, page) => total + of(page), 0);
+}
+function found(pages) {
+  return sum2(pages, ({ messages, finished: finished2 }) => messages.length + finished2.length);
+}
+function examined(pages) {
+  return sum2(pages, (page) => page.examined);
+}
 
 // src/views/finished.ts
 function byId(a, b) {
@@ -9331,15 +9483,35 @@ var finished = {
 };
 var FinishedView = class extends ContentView {
   #flowSection = new FlowSection(this.connection, () => this.refresh());
+  #text = find2("[name=search]", this.panel);
+  #search = this.#newSearch();
   constructor(connection2) {
     super(connection2, finished);
+    onTyped(this.#text, (text) => {
+      this.set("search", text);
+      this.restart();
+    });
+  }
+  #newSearch() {
+    return new JobSearch(this.connection, "finished job", (page) => page.finished);
   }
   clear() {
     super.clear();
     this.#flowSection.clear();
+    this.#search = this.#newSearch();
+    if (document.activeElement !== this.#text) this.#text.value = this.get("search");
+  }
+  async load(listing, signal) {
+    const [search, query] = [this.#search, { ...listing, state: "finished", text: this.get("search") }];
+    const searched = await search.update(query, signal);
+    return searched ? search.loaded(query) : unsearched(query, await super.load(listing, signal));
+  }
+  wantMore() {
+    super.wantMore();
+    this.#search.extend();
   }
   async prepare(family, signal) {
-    const queue2 = { route: this.get("route"), family: this.get("family") };
+    const queue2 = { route: this.get("route"), family: this.get("family"), search: this.get("search") };
     find2(".other-jobs", this.panel).href = link("jobs", queue2);
     await this.#flowSection.update(family, signal);
     return {};
@@ -9454,7 +9626,7 @@ function revealChosen(frame) {
 
 // src/views/flow.ts
 var pollMs5 = 1e3;
-var errorShown = 160;
+var failingListed = 5;
 function summary({ flow: flow2, chosen }) {
   if (chosen.state === "unknown") return "This job has ended without a record, or has never existed.";
   if (flow2.job_count === 1 && chosen.step_count === 0) {
@@ -9464,6 +9636,14 @@ function summary({ flow: flow2, chosen }) {
   const rest = flow2.jobs.length < flow2.job_count ? " Choose a job or a step to see more around it." : "";
   const partial = flow2.partial ? " The flow is too large to examine in full." : "";
   return `${count(flow2.jobs.length)} of ${all} shown.${partial}${rest} A line leads from a step to a job that it waits for.`;
+}
+function failingJobs(shown) {
+  const { jobs: jobs2, failing: total = 0 } = shown.flow;
+  if (total === 0) return [];
+  const listed = jobs2.filter(({ failing }) => failing).slice(0, failingListed);
+  const lines = listed.map((job) => failedJobLine(shown, job));
+  if (total > lines.length) lines.push(element("p", { class: "note" }, `and ${count(total - lines.length)} more`));
+  return [element("h3", {}, `${counted(total, "job is", "jobs are")} failing, and will be tried again`), ...lines];
 }
 var FlowView = class extends View {
   #frame = element("div", {
@@ -9513,7 +9693,7 @@ var FlowView = class extends View {
       this.figure(title, `${count(n)}${flow2.partial ? "+" : ""}`, title === "Dead" && n > 0);
     }
     setText(find2(".foot span", this.panel), summary(shown));
-    redraw(this.#breakage, ...this.#causes(shown));
+    redraw(this.#breakage, ...this.#causes(shown), ...failingJobs(shown));
     redraw(this.#inspector, ...drawDetail(this.#detail(shown)));
     drawPicture(this.#frame, shown);
     if (first) revealChosen(this.#frame);
@@ -9522,11 +9702,7 @@ var FlowView = class extends View {
     const { jobs: jobs2, dead_causes, cancelled_causes } = shown.flow;
     const total = dead_causes + cancelled_causes;
     if (total === 0) return [];
-    const lines = jobs2.filter(({ cause }) => cause).map((job) => {
-      const { last_error: error = "" } = job;
-      const why = job.state === "dead" ? printable2(error.slice(0, errorShown)) + (error.length > errorShown ? "\u2026" : "") : "It cannot be retried, so the jobs that need it cannot resume.";
-      return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
-    });
+    const lines = jobs2.filter(({ cause }) => cause).map((job) => failedJobLine(shown, job));
     if (total > lines.length) lines.push(element("p", { class: "note" }, `and ${count(total - lines.length)} more`));
     const title = element("h3", {}, `${counted(total, "job")} made this flow fail`);
     return [element("div", { class: "fields" }, title, this.#actions.retryButton()), ...lines];
@@ -9535,10 +9711,11 @@ var FlowView = class extends View {
     const { chosen, flow: flow2 } = shown;
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open2 = element("a", { href: queueLink(shown, chosen) }, "Open in its queue");
+    const buttons = [this.#actions.runNowButton(), this.#actions.signalButton()];
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [element("div", { class: "fields" }, this.#actions.signalButton(), open2)] : [],
+      actions: inQueue(chosen) ? [element("div", { class: "fields" }, ...buttons, open2)] : [],
       error: chosen.last_error ?? "",
       facts: [
         ["Queue", chosen.route],
@@ -9774,29 +9951,29 @@ function pauseEnd(until3) {
 }
 function groupHolds(queue2) {
   const { dead_held_groups: held, paused_groups: paused, rate_limited_groups: limited, policy = {} } = queue2;
-  const found = [];
+  const found2 = [];
   if (held) {
     const text = `Held until a dead letter is retried or dropped: ${counted(held, "group")}.`;
-    found.push({ tone: "bad", label: "held group", text });
+    found2.push({ tone: "bad", label: "held group", text });
   }
   if (paused) {
-    found.push({ tone: "wait", label: "paused group", text: `Nothing is delivered from ${counted(paused, "group")}.` });
+    found2.push({ tone: "wait", label: "paused group", text: `Nothing is delivered from ${counted(paused, "group")}.` });
   }
   if (limited) {
     const text = `At the limit of ${rateText(policy, "group_rate")}: ${counted(limited, "group")}.`;
-    found.push({ tone: "busy", label: "group rate", text });
+    found2.push({ tone: "busy", label: "group rate", text });
   }
-  return found;
+  return found2;
 }
 function conditions2(queue2) {
-  const found = holds(queue2);
-  if (queue2.failing) found.push({ tone: "bad", label: "failing", text: "Its latest attempts have all failed." });
+  const found2 = holds(queue2);
+  if (queue2.failing) found2.push({ tone: "bad", label: "failing", text: "Its latest attempts have all failed." });
   if (queue2.ending_gaps) {
     const { count: missing, last_at, cause, recent } = queue2.ending_gaps;
     const text = `Its stream lacks ${counted(missing, "ending")}. The last gap was ${relative(Date.parse(last_at))}: ${printable2(cause)}.`;
-    found.push({ tone: recent ? "bad" : "busy", label: "ending gaps", text });
+    found2.push({ tone: recent ? "bad" : "busy", label: "ending gaps", text });
   }
-  return found;
+  return found2;
 }
 function worst(all) {
   return all.find(({ tone }) => tone === "bad") ?? all.find(({ tone }) => tone === "wait") ?? all[0];
@@ -9804,30 +9981,30 @@ function worst(all) {
 function holds(queue2) {
   const { gate, ready, consumers: consumers2, policy = {}, held_seconds = 0 } = queue2;
   const blocked = heldBack(queue2);
-  const found = [];
-  if (queue2.held_slot) found.push(heldSlot(queue2.held_slot, queue2.held_slots ?? 1));
+  const found2 = [];
+  if (queue2.held_slot) found2.push(heldSlot(queue2.held_slot, queue2.held_slots ?? 1));
   if (gate === "paused") {
-    found.push({ tone: "wait", label: "paused", text: `The queue delivers nothing ${pauseEnd(queue2.paused_until)}.` });
+    found2.push({ tone: "wait", label: "paused", text: `The queue delivers nothing ${pauseEnd(queue2.paused_until)}.` });
   } else if (ready > 0 && gate === "concurrency") {
     const text = `It runs at most ${counted(policy.concurrency ?? 0, "job")} at once, and no slot is free.`;
-    found.push({ tone: "busy", label: "concurrency", text });
+    found2.push({ tone: "busy", label: "concurrency", text });
   } else if (ready > 0 && gate === "rate") {
-    found.push({ tone: "busy", label: "rate limit", text: `It delivers at most ${rateText(policy)}.` });
+    found2.push({ tone: "busy", label: "rate limit", text: `It delivers at most ${rateText(policy)}.` });
   } else if (gate === "failover") {
-    found.push({ tone: "wait", label: "failover", text: "Its groups wait a few seconds for handlers to stop." });
+    found2.push({ tone: "wait", label: "failover", text: "Its groups wait a few seconds for handlers to stop." });
   }
   if (ready > 0 && consumers2 === 0 && gate !== "paused") {
-    found.push({ tone: "bad", label: "no worker", text: "Jobs are ready, but no client waits for one or has one." });
+    found2.push({ tone: "bad", label: "no worker", text: "Jobs are ready, but no client waits for one or has one." });
   }
-  found.push(...groupHolds(queue2));
+  found2.push(...groupHolds(queue2));
   if (blocked > 0) {
     const longest = held_seconds >= 1 ? ` One group has finished no job for ${duration(held_seconds)}.` : "";
     const text = `Waiting for their group or unique key.${longest}`;
-    found.push({ tone: "busy", label: `${count(blocked)} blocked`, text });
+    found2.push({ tone: "busy", label: `${count(blocked)} blocked`, text });
   }
-  if (queue2.stall_message) found.push({ tone: "bad", label: "stalled", text: queue2.stall_message });
-  if (queue2.suspended) found.push(suspension(queue2.suspended));
-  return found;
+  if (queue2.stall_message) found2.push({ tone: "bad", label: "stalled", text: queue2.stall_message });
+  if (queue2.suspended) found2.push(suspension(queue2.suspended));
+  return found2;
 }
 
 // src/views/control.ts
@@ -9921,83 +10098,6 @@ var ControlCard = class {
     });
   }
 };
-
-// src/views/dead_search.ts
-var furtherPages = 10;
-var freshMs = 1e4;
-var restFactor2 = 10;
-var DeadSearch = class {
-  #connection;
-  #pages = [];
-  #wanted = 1;
-  #outdated = false;
-  #endedAt = 0;
-  #tookMs = 0;
-  constructor(connection2) {
-    this.#connection = connection2;
-  }
-  get matches() {
-    return this.#pages.flatMap(({ messages }) => messages);
-  }
-  /** Whether there are dead letters left to examine, and room for their matches. */
-  get canContinue() {
-    return continues(this.#pages);
-  }
-  /** Has the next update examine more. */
-  extend() {
-    this.#wanted = this.#pages.length + furtherPages;
-  }
-  /** Has the next update begin again. */
-  invalidate() {
-    this.#outdated = true;
-  }
-  /** Brings the matches up to date. Dead is the queue's present number of dead letters. */
-  async update(query, dead, signal) {
-    const began = performance.now();
-    const age = began - this.#endedAt;
-    const due = (dead !== this.#pages[0]?.total || age > freshMs) && age > restFactor2 * this.#tookMs;
-    const extending = this.canContinue && this.#pages.length < this.#wanted;
-    const again = this.#outdated || this.#pages.length === 0 || due && !extending;
-    if (!again && !extending) return;
-    this.#outdated = false;
-    const pages = again ? [] : [...this.#pages];
-    do {
-      const after = pages.at(-1)?.next ?? query.after ?? "";
-      pages.push(await this.#connection.get(deadSearchPath, { ...query, after }, signal));
-    } while (pages.length < this.#wanted && continues(pages));
-    this.#pages = pages;
-    this.#endedAt = performance.now();
-    this.#tookMs = (again ? 0 : this.#tookMs) + this.#endedAt - began;
-  }
-  /** Says how far it has looked. After is the ID that it began after, if any. */
-  progress(after) {
-    const { next: next2, total = 0 } = this.#pages.at(-1) ?? {};
-    const examined = sum2(this.#pages, (page) => page.examined);
-    const large = sum2(this.#pages, (page) => page.unsearched_bodies ?? 0);
-    const range = `${after ? `, after ID ${after}` : ""}${next2 ? `, up to ID ${next2}` : ""}`;
-    const sentences = [`Searched ${count(examined)} of ${counted(Math.max(total, examined), "dead letter")}${range}.`];
-    if (large > 0) sentences.push(`Bodies too large to search: ${count(large)}.`);
-    if (next2 && !this.canContinue) sentences.push("The table is full: narrow the search, or set After ID.");
-    return sentences.join(" ");
-  }
-};
-async function supersededAmong(connection2, query, ids, signal) {
-  const [wanted2, found] = [new Set(ids), /* @__PURE__ */ new Set()];
-  for (let next2 = ids[0]; next2 !== void 0; ) {
-    const after = String(BigInt(next2) - 1n);
-    const page = await connection2.get(deadSearchPath, { ...query, after, max_bytes: "1" }, signal);
-    for (const { id, superseded } of page.messages) if (superseded && wanted2.has(id)) found.add(id);
-    const end = page.next;
-    next2 = end === void 0 ? void 0 : ids.find((id) => BigInt(id) > BigInt(end));
-  }
-  return found;
-}
-function sum2(pages, of) {
-  return pages.reduce((total, page) => total + of(page), 0);
-}
-function continues(pages) {
-  return pages.at(-1)?.next !== void 0 && sum2(pages, ({ messages }) => messages.length) < rowsMax;
-}
 
 // src/views/queues.ts
 function flow(queue2, before, seconds) {
@@ -10140,7 +10240,7 @@ var jobs = (selection) => ({
       name: "job-state",
       title: "State",
       width: "6.2rem",
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded}`,
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${isFailing(item)}`,
       draw: (_, { item }) => [jobBadge(item)]
     },
     { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -10188,7 +10288,7 @@ var JobsView = class extends ContentView {
   #selection;
   #flowSection = new FlowSection(this.connection, () => this.refresh());
   #waits = element("div", { class: "job-waits" });
-  #search = new DeadSearch(this.connection);
+  #search = this.#newSearch();
   #queue;
   #answeredAt = 0;
   /** The last change that was made here. Ids is a list of IDs, or all. */
@@ -10237,41 +10337,31 @@ var JobsView = class extends ContentView {
   clear() {
     super.clear();
     this.#flowSection.clear();
-    this.#search = new DeadSearch(this.connection);
+    this.#search = this.#newSearch();
     this.#causes.show([], "");
     find2(".narrow", this.panel).classList.toggle("in-use", this.get("after") !== "");
-    find2(".triage", this.panel).hidden = this.get("state") !== "dead";
+    find2(".causes", this.panel).hidden = this.get("state") !== "dead";
     if (document.activeElement !== this.#text) this.#text.value = this.get("search");
   }
-  async load(query, signal) {
-    if (query.state !== "dead") return super.load(query, signal);
+  #newSearch() {
+    const noun = this.get("state") === "dead" ? "dead letter" : "job";
+    return new JobSearch(this.connection, noun, ({ messages }) => messages);
+  }
+  async load(listing, signal) {
     const search = this.#search;
-    try {
-      await search.update(
-        { ...query, state: "", max_bytes: "", text: this.get("search") },
-        this.#queue?.dead ?? 0,
-        signal
-      );
-    } catch (error) {
-      if (!(error instanceof AdminError && error.code === "path.unknown")) throw error;
-      const all = await super.load(query, signal);
-      return { ...all, summary: `${all.summary}. None were searched: the cluster's leader runs an older release.` };
-    }
-    signal.throwIfAborted();
-    const [{ matches: matches2, canContinue }, cause] = [search, this.get("error")];
+    const query = { ...listing, state: listing.state || "unfinished", text: this.get("search") };
+    const searched = await search.update(query, signal, this.#queue?.dead);
+    if (!searched) return unsearched(query, await super.load(listing, signal));
+    if (query.state !== "dead") return search.loaded(query);
+    const [{ matches: matches2 }, cause] = [search, this.get("error")];
     const items = matches2.filter((job) => cause === "" || causeOf(job) === cause);
     this.#causes.show(matches2, cause);
     this.#selection.offer(items.map(({ id }) => id));
-    return {
-      items,
-      summary: `${count(items.length)} shown. ${search.progress(this.get("after"))}`,
-      empty: this.#narrowed ? `No dead letter matches${canContinue ? " so far" : ""}.` : "There are no dead letters.",
-      more: canContinue ? "Search further" : ""
-    };
+    return search.loaded(query, items);
   }
   wantMore() {
-    if (this.get("state") === "dead") this.#search.extend();
-    else super.wantMore();
+    super.wantMore();
+    this.#search.extend();
   }
   /** Whether a filter hides some dead letters, so that "all" could be misread. */
   get #narrowed() {
@@ -10332,11 +10422,11 @@ var JobsView = class extends ContentView {
       for (const name of names4) find2(`[name=${name}]`, this.panel).hidden = !offered;
     };
     offer(state === "dead" && dead > 0 && !this.#narrowed, "retry", "drop");
-    offer(delayed > 0, "run-all", "dead-all");
+    offer(delayed > 0 && this.get("search") === "", "run-all", "dead-all");
     offer(queue2?.held_slot !== void 0, "free", "purge-free");
     offer((queue2?.held_slots ?? 0) > 1, "free-all");
     setText(find2("[name=pause]", this.panel), queue2?.gate === "paused" ? "Resume" : "Pause");
-    const settings2 = { route: this.get("route"), family: this.get("family") };
+    const settings2 = { route: this.get("route"), family: this.get("family"), search: this.get("search") };
     find2(".other-jobs", this.panel).href = link("finished", settings2);
     this.#control.show(queue2);
     this.figure("In per second", count(inRate));
@@ -10426,8 +10516,8 @@ var JobsView = class extends ContentView {
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : "";
       return {
-        text: `${it} is now ${job.state}.${waits}`,
-        detail: { badge: stateBadge(job.state), error: job.last_error, facts }
+        text: `${it} is now ${isFailing(job) ? "failing" : job.state}.${waits}`,
+        detail: { badge: jobBadge(job), error: job.last_error, facts }
       };
     }
     const seen = "It has left this list. This is how it was last seen.";
@@ -10447,25 +10537,26 @@ var JobsView = class extends ContentView {
       this.refresh();
     });
   }
-  /** Retries several dead letters. The broker would requeue a superseded one whose ID it gets, so it gets none. */
-  async #retryUnlessSuperseded(queue2, text, ids, signal) {
-    const ascending = ids.sort((a, b) => byId({ id: a }, { id: b }));
-    const superseded = await supersededAmong(this.connection, { ...queue2, text }, ascending, signal);
-    const others = ascending.filter((id) => !superseded.has(id)).join();
-    const changed2 = others ? await this.connection.change(deadRetryPath, { ids: others, ...queue2 }) : { count: 0, bytes: 0 };
-    return { ...changed2, skipped: (changed2.skipped ?? 0) + superseded.size, skipped_superseded: superseded.size };
+  /** Retries several dead letters. A leader that does not know the parameter supersedes none. */
+  async #retryUnlessSuperseded(query) {
+    try {
+      return await this.connection.change(deadRetryPath, { ...query, skip_superseded: "true" });
+    } catch (error) {
+      if (!(error instanceof AdminError && error.code === "query.invalid")) throw error;
+      return this.connection.change(deadRetryPath, query);
+    }
   }
   /** Returns a sentence on what a job still waits for, if anything. A failure here is no failure of the change. */
   async #stillWaits(job, signal) {
-    const found = await this.connection.get(queueJobPath, job, signal).catch(() => void 0);
-    return found?.waits?.length ? ` It still waits for ${waitsText(found.waits)}.` : "";
+    const found2 = await this.connection.get(queueJobPath, job, signal).catch(() => void 0);
+    return found2?.waits?.length ? ` It still waits for ${waitsText(found2.waits)}.` : "";
   }
   async #change(change, what, query) {
     const { effect, destroys } = change;
     const verb = phrase(change.verb, what);
     const time = element("input", { placeholder: "until resumed, or 30s, 5m, 2h", autocomplete: "off" });
     const field = change === pause2 ? element("label", { class: "selector" }, "Duration", time) : void 0;
-    const [route, searched, signal] = [this.get("route"), this.get("search"), new AbortController().signal];
+    const [route, signal] = [this.get("route"), new AbortController().signal];
     try {
       const family = await this.family(signal);
       const text = `${printable2(route)}, tenant ${printable2(family)}. ${effect}`;
@@ -10474,7 +10565,7 @@ var JobsView = class extends ContentView {
       const duration_ms = time.value.trim() && parseDuration("Duration", time.value.trim());
       const [path, parameters] = request(change, { ...query, duration_ms });
       const { ids } = query;
-      const changed2 = change === retryMany && ids !== void 0 && ids !== "all" ? await this.#retryUnlessSuperseded({ family, route }, searched, ids.split(","), signal) : await this.connection.change(path, { ...parameters, family, route });
+      const changed2 = change === retryMany && ids !== void 0 && ids !== "all" ? await this.#retryUnlessSuperseded({ ids, family, route }) : await this.connection.change(path, { ...parameters, family, route });
       if (!change.uncounted && changed2.count > 0) this.#made = { change, route, ids };
       const waits = change === runNow ? await this.#stillWaits({ family, route, id: ids ?? "" }, signal) : "";
       const needsReading = waits !== "" || remarks(changed2).length > 0;

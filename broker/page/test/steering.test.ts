@@ -32,11 +32,12 @@ test('dead letters are grouped and searched, and only the selected ones change',
   const foot = text(page, '#jobs .foot span');
   await eventually(causes, ['990 timeout after #', '10 <b> # is unknown']);
 
-  await field(page, 'Search').fill('order-1050.');
-  await eventually(foot, '0 shown. Searched 1,000 of 1,100 dead letters, up to ID 1000.');
-  assert.ok(await page.locator('[name=drop]').isHidden());
+  await eventually(foot, '1,000 shown. Searched 1,000 of 1,100 dead letters.');
   await press(page, 'Search further');
+  await eventually(foot, '1,100 shown. Searched 1,100 of 1,100 dead letters.');
+  await field(page, 'Search').fill('order-1050.');
   await eventually(foot, '1 shown. Searched 1,100 of 1,100 dead letters.');
+  assert.ok(await page.locator('[name=drop]').isHidden());
   await field(page, 'Search').fill('');
 
   await page.getByRole('checkbox', { name: 'Select job 1', exact: true }).click();
@@ -54,7 +55,7 @@ test('dead letters are grouped and searched, and only the selected ones change',
   const target = `family=1&route=${mail}`;
   assert.deepEqual(world.changes.splice(0), [
     `/v1/queues/dead/drop?ids=200,300&${target}`,
-    `/v1/queues/dead/retry?${target}`,
+    `/v1/queues/dead/retry?${target}&skip_superseded=true`,
   ]);
   await press(page, 'Lock');
   await eventually(async () => (await page.content()).includes('is unknown'), false);
@@ -73,7 +74,7 @@ test('backed-off jobs run now or become dead letters, one or all', async (t) => 
   const page = await world.open(browser, `#/jobs?route=${mail}`);
   await unlock(page);
   await change(page, 'Run job now', 'Run job 1 now?');
-  await eventually(states(page), ['1 ready', '2 delayed', '3 delayed', '4 delayed']);
+  await eventually(states(page), ['1 ready', '2 failing', '3 failing', '4 delayed']);
   await change(page, 'Make job a dead letter', 'Make job 1 a dead letter?');
   await change(page, 'Run backed-off jobs now', 'Run all backed-off jobs now?');
   await eventually(states(page), ['1 dead', '2 ready', '3 ready', '4 delayed']);

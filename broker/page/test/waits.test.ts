@@ -41,7 +41,7 @@ test('a cause of a later release is text, and a moving time keeps the focus', as
   await queue(await world.client()).send(mail, 'job');
   const page = await world.open(browser, `#/jobs?route=${mail}`);
   let year = 2100;
-  await page.route('**/v1/queues/messages?*', async (route) => {
+  await page.route('**/v1/queues/search?*', async (route) => {
     const json = await (await route.fetch()).json();
     json.messages[0].waits = [
       { cause: '<b>job %', held_by: '7' },
@@ -92,7 +92,9 @@ test('only "Retry job" requeues a superseded dead letter', async (t) => {
   await eventually(text(page, 'dialog[open]'), /is superseded.*may do that work twice/);
   await press(page, 'Retry job 1');
   await eventually(states(page), ['2 superseded']);
-  const retries = ['3', 'all', '1'].map((ids) => `/v1/queues/dead/retry?ids=${ids}&family=1&route=${mail}`);
+  const retry = (ids: string): string => `/v1/queues/dead/retry?ids=${ids}&family=1&route=${mail}`;
+  const selected = ['1,2,3', '1,2'].map((ids) => `${retry(ids)}&skip_superseded=true`);
+  const retries = [...selected, retry('all'), retry('1')];
   assert.deepEqual(world.changes.splice(0), retries);
 });
 

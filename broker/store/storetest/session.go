@@ -243,3 +243,6 @@ func (s *Session) EndRegistration(_ uint8, id uint64, _ wire.Code, _ uint64, _ s
 	defer s.mu.Unlock()
 	s.ended = append(s.ended, id)
 }
+
+// Incarnation is part of peer.Session.
+func (s *Session) Incarnation() uint64 { return s.number }

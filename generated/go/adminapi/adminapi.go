@@ -467,7 +467,23 @@ type LargeGroup struct {
 	Waiting uint64 `json:"waiting"`
 }
 
-// DeadSearch is an object: one page of a search.
+// QueueSearch is an object: one page of a search.
+type QueueSearch struct {
+	// The unfinished jobs and dead letters that match, each with the first 200 bytes of its body.
+	Messages []QueueMessage `json:"messages"`
+	// The finished jobs that match, each with the first 200 bytes of its result.
+	Finished []QueueJob `json:"finished"`
+	// Jobs that this page has examined.
+	Examined uint64 `json:"examined"`
+	// Jobs of the queue in that state. For completed and cancelled, this and examined count all finished jobs.
+	Total uint64 `json:"total"`
+	// Examined jobs that did not match, and whose body was not searched because it is larger than one record.
+	UnsearchedBodies uint64 `json:"unsearched_bodies,omitempty"`
+	// If more jobs follow, the parameter cursor of the next page.
+	Next string `json:"next,omitempty"`
+}
+
+// DeadSearch is an object: one page of a search for dead letters.
 type DeadSearch struct {
 	// The matches, each with the first 200 bytes of its body.
 	Messages []QueueMessage `json:"messages"`
@@ -638,14 +654,16 @@ type Flow struct {
 	Suspended uint64 `json:"suspended"`
 	// Those that are dead letters.
 	Dead uint64 `json:"dead"`
+	// Those that wait for their next attempt after a failure.
+	Failing uint64 `json:"failing,omitempty"`
 	// Dead letters that break the flow, and did not die of another job.
 	DeadCauses uint64 `json:"dead_causes"`
 	// Cancelled jobs that break the flow for good.
 	CancelledCauses uint64 `json:"cancelled_causes"`
 	// Whether the flow is too large to examine, so that the counts are lower bounds.
 	Partial bool `json:"partial"`
-	// By ID: the requested job, five causes of each kind, the jobs above them, and five jobs of each step, failed and
-	// unfinished ones first.
+	// By ID: the requested job, five causes of each kind, five failing jobs, the jobs above them, and five jobs of each
+	// step, failed and unfinished ones first.
 	Jobs []FlowJob `json:"jobs"`
 	// The value of the requested step in base64.
 	Value string `json:"value,omitempty"`
@@ -667,6 +685,8 @@ type FlowJob struct {
 	LastError string `json:"last_error,omitempty"`
 	// The step that it waits for, or died of.
 	AwaitedStep string `json:"awaited_step,omitempty"`
+	// True if it is delayed because it waits for its next attempt after a failure.
+	Failing bool `json:"failing,omitempty"`
 	// True if it is dead because that step is broken.
 	DiedOfStep bool `json:"died_of_step,omitempty"`
 	// True for the first five dead and the first five cancelled jobs that break the flow.

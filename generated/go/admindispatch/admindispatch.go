@@ -421,6 +421,54 @@ func (p *QueueLargestGroups) Parse(q Query) {
 	}
 }
 
+// QueueSearch are the parameters of /v1/queues/search.
+type QueueSearch struct {
+	Family    uint32
+	Route     pattern.Route
+	State     string
+	HasState  bool
+	Text      string
+	HasText   bool
+	After     uint64
+	HasAfter  bool
+	Before    uint64
+	HasBefore bool
+	Cursor    string
+	HasCursor bool
+	Limit     uint32
+	HasLimit  bool
+}
+
+// Parse reads them from a request.
+func (p *QueueSearch) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	if q.Has("state") {
+		p.State = q.OneOf("state", "all", "unfinished", "ready", "delayed", "blocked", "suspended", "running", "reserved", "dead", "finished", "completed", "cancelled")
+		p.HasState = true
+	}
+	if q.Has("text") {
+		p.Text = q.Text("text", 0)
+		p.HasText = true
+	}
+	if q.Has("after") {
+		p.After = q.Number("after", 0, 1<<64-1)
+		p.HasAfter = true
+	}
+	if q.Has("before") {
+		p.Before = q.Number("before", 0, 1<<64-1)
+		p.HasBefore = true
+	}
+	if q.Has("cursor") {
+		p.Cursor = q.Text("cursor", 0)
+		p.HasCursor = true
+	}
+	if q.Has("limit") {
+		p.Limit = uint32(q.Number("limit", 1, 1<<32-1))
+		p.HasLimit = true
+	}
+}
+
 // DeadSearch are the parameters of /v1/queues/dead/search.
 type DeadSearch struct {
 	Family   uint32
@@ -509,9 +557,10 @@ func (p *DeadLetters) Parse(q Query) {
 
 // DeadRetry are the parameters of /v1/queues/dead/retry.
 type DeadRetry struct {
-	Family uint32
-	Route  pattern.Route
-	Ids    IDs
+	Family         uint32
+	Route          pattern.Route
+	Ids            IDs
+	SkipSuperseded bool
 }
 
 // Parse reads them from a request.
@@ -519,6 +568,7 @@ func (p *DeadRetry) Parse(q Query) {
 	p.Family = uint32(q.Number("family", 1, 1<<32-1))
 	p.Route = q.Route("route", &routeGrammar.Queue)
 	p.Ids = q.IDs("ids", false)
+	p.SkipSuperseded = q.Flag("skip_superseded")
 }
 
 // DeadDrop are the parameters of /v1/queues/dead/drop.
@@ -583,6 +633,8 @@ type QueueHandler interface {
 	QueueStoppedGroups(ctx context.Context, p *QueueStoppedGroups, yield func(item adminapi.StoppedGroup) bool) error
 	// QueueLargestGroups serves /v1/queues/groups/largest.
 	QueueLargestGroups(ctx context.Context, p *QueueLargestGroups, yield func(item adminapi.LargeGroup) bool) error
+	// QueueSearch serves /v1/queues/search.
+	QueueSearch(ctx context.Context, p *QueueSearch) (adminapi.QueueSearch, error)
 	// DeadSearch serves /v1/queues/dead/search.
 	DeadSearch(ctx context.Context, p *DeadSearch) (adminapi.DeadSearch, error)
 	// Queues serves /v1/queues.

@@ -65,7 +65,8 @@ const (
 	AdminPathQueueSignal         = "/v1/queues/signal"         // gives a step of a job its value, and wakes the job if it waits for that step
 	AdminPathQueueStoppedGroups  = "/v1/queues/groups/stopped" // the groups of a queue that are paused or held by a dead letter
 	AdminPathQueueLargestGroups  = "/v1/queues/groups/largest" // the groups of a queue that have the most waiting jobs
-	AdminPathDeadSearch          = "/v1/queues/dead/search"    // examines one page of a queue's dead letters, and returns those that match. One listing runs at a time; others wait for it
+	AdminPathQueueSearch         = "/v1/queues/search"         // examines one page of a queue's jobs, and returns those that match: unfinished jobs and dead letters by rising ID, and then finished jobs by falling ID. A job that finishes between two requests may be returned twice. One listing runs at a time; others wait for it
+	AdminPathDeadSearch          = "/v1/queues/dead/search"    // is /v1/queues/search for dead letters, with an ID as its cursor. One listing runs at a time; others wait for it
 	AdminPathStreamRecords       = "/v1/streams/records"       // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"                // one consistent copy of all durable data, for fitzd restore
 	AdminPathFamilyFreeze        = "/v1/family/freeze"         // sends a family's clients away, turns new ones away, and stops its schedules, consumers and expiry. It waits until no client can still trust a lease. Paths that use the family's data then answer 503 with family.frozen
@@ -156,6 +157,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
 	"/v1/queues/groups/stopped": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/groups/largest": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
+	"/v1/queues/search":         {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "state", "text", "after", "before", "cursor", "limit"}},
 	"/v1/queues/dead/search":    {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "text", "after", "limit"}},
 	"/v1/streams/records":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":                {Guarded: true, Role: AdminRoleAdmin, Audit: "read"},
@@ -168,7 +170,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues":                {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/queues/demand":         {Role: AdminRoleViewer, Parameters: []string{"family", "selector"}},
 	"/v1/queues/dead":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "selector", "limit", "large_bodies"}},
-	"/v1/queues/dead/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},
+	"/v1/queues/dead/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids", "skip_superseded"}},
 	"/v1/queues/dead/drop":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/purge":          {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "free_slots"}},
 	"/v1/streams":               {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x6c74cf761021ffe2
+	SpecFingerprint uint64 = 0xfbfca2449c80b711
 	HelloVersion           = 1
 )
 

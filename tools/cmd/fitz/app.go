@@ -110,6 +110,7 @@ type grammar struct {
 		Receive     receiveCmd     `cmd:"" help:"Print messages and complete them."`
 		Work        workCmd        `cmd:"" help:"Run a command for each message."`
 		Peek        peekCmd        `cmd:"" help:"Print messages without reserving them."`
+		Search      queueSearchCmd `cmd:"" help:"Find the jobs that contain a text, in any state."`
 		Get         queueGetCmd    `cmd:"" help:"Print the state, progress and result of a job."`
 		Wait        queueWaitCmd   `cmd:"" help:"Wait until a job has finished, and print its state and result."`
 		Steps       stepsCmd       `cmd:"" help:"List the steps of a job: its checkpoints, signals, sleeps and children."`

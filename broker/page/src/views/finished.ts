@@ -2,13 +2,14 @@
 import { fromBase64, preview } from '../bytes.js';
 import { codeColumn } from '../columns.js';
 import type { Connection, Query } from '../connection.js';
-import { type Content, ContentView } from '../content.js';
-import { find } from '../dom.js';
+import { type Content, ContentView, type Loaded } from '../content.js';
+import { find, onTyped } from '../dom.js';
 import { count, counted, instant, moment, printable } from '../format.js';
 import { type Answers, queueFinishedPath } from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
 import { link } from '../view.js';
 import { FlowSection } from './flow_section.js';
+import { JobSearch, unsearched } from './search.js';
 import { stateBadge } from './states.js';
 
 type Job = Answers['queue_job'];
@@ -90,18 +91,41 @@ const finished: Content<Job> = {
 
 export class FinishedView extends ContentView<Job> {
   readonly #flowSection = new FlowSection(this.connection, () => this.refresh());
+  readonly #text = find<HTMLInputElement>('[name=search]', this.panel);
+  #search = this.#newSearch();
 
   constructor(connection: Connection) {
     super(connection, finished);
+    onTyped(this.#text, (text) => {
+      this.set('search', text);
+      this.restart();
+    });
+  }
+
+  #newSearch(): JobSearch<Job> {
+    return new JobSearch(this.connection, 'finished job', (page) => page.finished);
   }
 
   protected override clear(): void {
     super.clear();
     this.#flowSection.clear();
+    this.#search = this.#newSearch();
+    if (document.activeElement !== this.#text) this.#text.value = this.get('search');
+  }
+
+  protected override async load(listing: Query, signal: AbortSignal): Promise<Loaded<Job>> {
+    const [search, query] = [this.#search, { ...listing, state: 'finished', text: this.get('search') }];
+    const searched = await search.update(query, signal);
+    return searched ? search.loaded(query) : unsearched(query, await super.load(listing, signal));
+  }
+
+  protected override wantMore(): void {
+    super.wantMore();
+    this.#search.extend();
   }
 
   protected override async prepare(family: string, signal: AbortSignal): Promise<Query> {
-    const queue = { route: this.get('route'), family: this.get('family') };
+    const queue = { route: this.get('route'), family: this.get('family'), search: this.get('search') };
     find<HTMLAnchorElement>('.other-jobs', this.panel).href = link('jobs', queue);
     await this.#flowSection.update(family, signal);
     return {};

@@ -5,14 +5,13 @@ import { count, counted, printable } from '../format.js';
 import { type Detail, drawDetail } from '../inspector.js';
 import { View } from '../view.js';
 import { FlowActions } from './flow_actions.js';
-import { inQueue, jobAnchor, queueLink, type Shown } from './flow_parts.js';
+import { failedJobLine, inQueue, queueLink, type Shown } from './flow_parts.js';
 import { drawPicture, revealChosen } from './flow_picture.js';
 import { relations } from './flow_section.js';
 import { jobBadge } from './states.js';
 
 const pollMs = 1000;
-/** Characters of an error above the picture. The job's details have all of it. */
-const errorShown = 160;
+const failingListed = 5;
 
 /** Says what the picture leaves out, and how to read it. */
 function summary({ flow, chosen }: Shown): string {
@@ -26,6 +25,15 @@ function summary({ flow, chosen }: Shown): string {
   const rest = flow.jobs.length < flow.job_count ? ' Choose a job or a step to see more around it.' : '';
   const partial = flow.partial ? ' The flow is too large to examine in full.' : '';
   return `${count(flow.jobs.length)} of ${all} shown.${partial}${rest} A line leads from a step to a job that it waits for.`;
+}
+
+function failingJobs(shown: Shown): HTMLElement[] {
+  const { jobs, failing: total = 0 } = shown.flow;
+  if (total === 0) return [];
+  const listed = jobs.filter(({ failing }) => failing).slice(0, failingListed);
+  const lines = listed.map((job) => failedJobLine(shown, job));
+  if (total > lines.length) lines.push(element('p', { class: 'note' }, `and ${count(total - lines.length)} more`));
+  return [element('h3', {}, `${counted(total, 'job is', 'jobs are')} failing, and will be tried again`), ...lines];
 }
 
 export class FlowView extends View {
@@ -81,7 +89,7 @@ export class FlowView extends View {
       this.figure(title, `${count(n)}${flow.partial ? '+' : ''}`, title === 'Dead' && n > 0);
     }
     setText(find('.foot span', this.panel), summary(shown));
-    redraw(this.#breakage, ...this.#causes(shown));
+    redraw(this.#breakage, ...this.#causes(shown), ...failingJobs(shown));
     redraw(this.#inspector, ...drawDetail(this.#detail(shown)));
     drawPicture(this.#frame, shown);
     if (first) revealChosen(this.#frame);
@@ -91,16 +99,7 @@ export class FlowView extends View {
     const { jobs, dead_causes, cancelled_causes } = shown.flow;
     const total = dead_causes + cancelled_causes;
     if (total === 0) return [];
-    const lines = jobs
-      .filter(({ cause }) => cause)
-      .map((job) => {
-        const { last_error: error = '' } = job;
-        const why =
-          job.state === 'dead'
-            ? printable(error.slice(0, errorShown)) + (error.length > errorShown ? '…' : '')
-            : 'It cannot be retried, so the jobs that need it cannot resume.';
-        return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), why && `: ${why}`);
-      });
+    const lines = jobs.filter(({ cause }) => cause).map((job) => failedJobLine(shown, job));
     if (total > lines.length) lines.push(element('p', { class: 'note' }, `and ${count(total - lines.length)} more`));
     const title = element('h3', {}, `${counted(total, 'job')} made this flow fail`);
     return [element('div', { class: 'fields' }, title, this.#actions.retryButton()), ...lines];
@@ -110,10 +109,11 @@ export class FlowView extends View {
     const { chosen, flow } = shown;
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open = element('a', { href: queueLink(shown, chosen) }, 'Open in its queue');
+    const buttons = [this.#actions.runNowButton(), this.#actions.signalButton()];
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [element('div', { class: 'fields' }, this.#actions.signalButton(), open)] : [],
+      actions: inQueue(chosen) ? [element('div', { class: 'fields' }, ...buttons, open)] : [],
       error: chosen.last_error ?? '',
       facts: [
         ['Queue', chosen.route],

@@ -4,7 +4,7 @@ import { AdminError, type Connection } from '../connection.js';
 import { button, element, toast } from '../dom.js';
 import { counted, explain, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
-import { report, retry } from './changes.js';
+import { report, retry, runNow } from './changes.js';
 import { inQueue, type Shown } from './flow_parts.js';
 
 export class FlowActions {
@@ -40,6 +40,20 @@ export class FlowActions {
   signalButton(): HTMLElement | string {
     if (this.shown === undefined || !inQueue(this.shown.chosen)) return '';
     return button('Send signal', () => this.shown && void this.#signal(this.shown));
+  }
+
+  /** Returns the button, or the empty string unless the chosen job is failing. */
+  runNowButton(): HTMLElement | string {
+    if (!this.shown?.chosen.failing) return '';
+    return button('Run job now', () => this.shown && void this.#runNow(this.shown), 'primary');
+  }
+
+  #runNow(shown: Shown): Promise<void> {
+    const { route, id } = shown.chosen;
+    return this.#change(shown, { verb: `Run job ${id} now`, text: runNow.effect }, async () => {
+      const changed = await this.#connection.change(runNow.path, { ids: id, family: shown.family, route });
+      return report(runNow, `job ${id}`, changed);
+    });
   }
 
   #retry(shown: Shown): Promise<void> {

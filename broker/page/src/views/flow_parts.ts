@@ -3,6 +3,7 @@ import { element } from '../dom.js';
 import { count, printable, relative } from '../format.js';
 import type { Answers } from '../gen/admin.js';
 import { link } from '../view.js';
+import { jobBadge } from './states.js';
 
 export type Job = Answers['flow_job'];
 export type Step = Answers['flow_step'];
@@ -30,6 +31,19 @@ export function queueLink({ family }: Shown, { route, id }: Job): string {
 
 export function jobAnchor(shown: Shown, job: Job): HTMLElement {
   return element('a', { href: flowLink(shown, job) }, `job ${job.id} in ${queueName(job)}`);
+}
+
+/** Characters of an error in a line about a job. The job's details have all of it. */
+const errorShown = 160;
+
+/** Returns a line with a job's state, a link to it and why it has failed. */
+export function failedJobLine(shown: Shown, job: Job): HTMLElement {
+  const { last_error: error = '' } = job;
+  const why =
+    job.state === 'cancelled'
+      ? 'It cannot be retried, so the jobs that need it cannot resume.'
+      : printable(error.slice(0, errorShown)) + (error.length > errorShown ? '…' : '');
+  return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), why && `: ${why}`);
 }
 
 export function queueName({ route }: Job): string {

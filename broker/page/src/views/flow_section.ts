@@ -4,7 +4,7 @@ import { element, redraw } from '../dom.js';
 import { count, counted, explain, moment } from '../format.js';
 import { type Fact, factList } from '../inspector.js';
 import { FlowActions } from './flow_actions.js';
-import { flowLink, inQueue, type Job, jobAnchor, type Shown, stepAnchor } from './flow_parts.js';
+import { failedJobLine, flowLink, inQueue, type Job, jobAnchor, type Shown, stepAnchor } from './flow_parts.js';
 
 const jobsLinked = 3;
 const stepsListed = 10;
@@ -86,11 +86,13 @@ export class FlowSection {
     this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element('a', { href: flowLink(shown, chosen) }, 'Show the flow');
+    const failing = shown.flow.jobs.filter((job) => job.failing && job !== chosen);
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
       element('h4', {}, 'Flow'),
       element('div', { class: 'fields' }, this.#actions.retryButton(), this.#actions.signalButton(), picture),
+      ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element('p', { class: 'note' }, `The flow also shows ${counted(earlier, 'earlier step')}.`) : '',
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),
       factList(relations(shown)),

@@ -14,12 +14,12 @@ import { Causes, causeOf } from './causes.js';
 import * as changes from './changes.js';
 import { type Change, phrase } from './changes.js';
 import { ControlCard, groupsShown, largestShown, stoppedShown } from './control.js';
-import { DeadSearch, supersededAmong } from './dead_search.js';
 import { byId, finishedDetail, optionFacts, outcome } from './finished.js';
 import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
 import { type Flow, flow, oldest } from './queues.js';
-import { jobBadge, stateBadge, supersededMeans } from './states.js';
+import { JobSearch, unsearched } from './search.js';
+import { isFailing, jobBadge, supersededMeans } from './states.js';
 import { waitLines, waitsCell, waitsText } from './waits.js';
 
 type Job = admin.Answers['queue_message'];
@@ -58,7 +58,7 @@ const jobs = (selection: Selection): Content<Job> => ({
       name: 'job-state',
       title: 'State',
       width: '6.2rem',
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded}`,
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${isFailing(item)}`,
       draw: (_, { item }) => [jobBadge(item)],
     },
     { name: 'at', title: 'Sent', width: '4.2rem', value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -109,7 +109,7 @@ export class JobsView extends ContentView<Job> {
   readonly #selection: Selection;
   readonly #flowSection = new FlowSection(this.connection, () => this.refresh());
   readonly #waits = element('div', { class: 'job-waits' });
-  #search = new DeadSearch(this.connection);
+  #search = this.#newSearch();
   #queue: (Queue & Flow) | undefined;
   #answeredAt = 0;
   /** The last change that was made here. Ids is a list of IDs, or all. */
@@ -161,43 +161,34 @@ export class JobsView extends ContentView<Job> {
   protected override clear(): void {
     super.clear();
     this.#flowSection.clear();
-    this.#search = new DeadSearch(this.connection);
+    this.#search = this.#newSearch();
     this.#causes.show([], '');
     find('.narrow', this.panel).classList.toggle('in-use', this.get('after') !== '');
-    find('.triage', this.panel).hidden = this.get('state') !== 'dead';
+    find('.causes', this.panel).hidden = this.get('state') !== 'dead';
     if (document.activeElement !== this.#text) this.#text.value = this.get('search');
   }
 
-  protected override async load(query: Query, signal: AbortSignal): Promise<Loaded<Job>> {
-    if (query.state !== 'dead') return super.load(query, signal);
+  #newSearch(): JobSearch<Job> {
+    const noun = this.get('state') === 'dead' ? 'dead letter' : 'job';
+    return new JobSearch(this.connection, noun, ({ messages }) => messages);
+  }
+
+  protected override async load(listing: Query, signal: AbortSignal): Promise<Loaded<Job>> {
     const search = this.#search;
-    try {
-      await search.update(
-        { ...query, state: '', max_bytes: '', text: this.get('search') },
-        this.#queue?.dead ?? 0,
-        signal,
-      );
-    } catch (error) {
-      if (!(error instanceof AdminError && error.code === 'path.unknown')) throw error;
-      const all = await super.load(query, signal);
-      return { ...all, summary: `${all.summary}. None were searched: the cluster's leader runs an older release.` };
-    }
-    signal.throwIfAborted();
-    const [{ matches, canContinue }, cause] = [search, this.get('error')];
+    const query = { ...listing, state: listing.state || 'unfinished', text: this.get('search') };
+    const searched = await search.update(query, signal, this.#queue?.dead);
+    if (!searched) return unsearched(query, await super.load(listing, signal));
+    if (query.state !== 'dead') return search.loaded(query);
+    const [{ matches }, cause] = [search, this.get('error')];
     const items = matches.filter((job) => cause === '' || causeOf(job) === cause);
     this.#causes.show(matches, cause);
     this.#selection.offer(items.map(({ id }) => id));
-    return {
-      items,
-      summary: `${count(items.length)} shown. ${search.progress(this.get('after'))}`,
-      empty: this.#narrowed ? `No dead letter matches${canContinue ? ' so far' : ''}.` : 'There are no dead letters.',
-      more: canContinue ? 'Search further' : '',
-    };
+    return search.loaded(query, items);
   }
 
   protected override wantMore(): void {
-    if (this.get('state') === 'dead') this.#search.extend();
-    else super.wantMore();
+    super.wantMore();
+    this.#search.extend();
   }
 
   /** Whether a filter hides some dead letters, so that "all" could be misread. */
@@ -269,11 +260,11 @@ export class JobsView extends ContentView<Job> {
       for (const name of names) find(`[name=${name}]`, this.panel).hidden = !offered;
     };
     offer(state === 'dead' && dead > 0 && !this.#narrowed, 'retry', 'drop');
-    offer(delayed > 0, 'run-all', 'dead-all');
+    offer(delayed > 0 && this.get('search') === '', 'run-all', 'dead-all');
     offer(queue?.held_slot !== undefined, 'free', 'purge-free');
     offer((queue?.held_slots ?? 0) > 1, 'free-all');
     setText(find('[name=pause]', this.panel), queue?.gate === 'paused' ? 'Resume' : 'Pause');
-    const settings = { route: this.get('route'), family: this.get('family') };
+    const settings = { route: this.get('route'), family: this.get('family'), search: this.get('search') };
     find<HTMLAnchorElement>('.other-jobs', this.panel).href = link('finished', settings);
     this.#control.show(queue);
     this.figure('In per second', count(inRate));
@@ -370,8 +361,8 @@ export class JobsView extends ContentView<Job> {
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : '';
       return {
-        text: `${it} is now ${job.state}.${waits}`,
-        detail: { badge: stateBadge(job.state), error: job.last_error, facts },
+        text: `${it} is now ${isFailing(job) ? 'failing' : job.state}.${waits}`,
+        detail: { badge: jobBadge(job), error: job.last_error, facts },
       };
     }
     const seen = 'It has left this list. This is how it was last seen.';
@@ -393,15 +384,14 @@ export class JobsView extends ContentView<Job> {
     });
   }
 
-  /** Retries several dead letters. The broker would requeue a superseded one whose ID it gets, so it gets none. */
-  async #retryUnlessSuperseded(queue: Query, text: string, ids: string[], signal: AbortSignal): Promise<Changed> {
-    const ascending = ids.sort((a, b) => byId({ id: a }, { id: b }));
-    const superseded = await supersededAmong(this.connection, { ...queue, text }, ascending, signal);
-    const others = ascending.filter((id) => !superseded.has(id)).join();
-    const changed: Changed = others
-      ? await this.connection.change(admin.deadRetryPath, { ids: others, ...queue })
-      : { count: 0, bytes: 0 };
-    return { ...changed, skipped: (changed.skipped ?? 0) + superseded.size, skipped_superseded: superseded.size };
+  /** Retries several dead letters. A leader that does not know the parameter supersedes none. */
+  async #retryUnlessSuperseded(query: Query): Promise<Changed> {
+    try {
+      return await this.connection.change(admin.deadRetryPath, { ...query, skip_superseded: 'true' });
+    } catch (error) {
+      if (!(error instanceof AdminError && error.code === 'query.invalid')) throw error;
+      return this.connection.change(admin.deadRetryPath, query);
+    }
   }
 
   /** Returns a sentence on what a job still waits for, if anything. A failure here is no failure of the change. */
@@ -417,7 +407,7 @@ export class JobsView extends ContentView<Job> {
     const verb = phrase(change.verb, what);
     const time = element('input', { placeholder: 'until resumed, or 30s, 5m, 2h', autocomplete: 'off' });
     const field = change === changes.pause ? element('label', { class: 'selector' }, 'Duration', time) : undefined;
-    const [route, searched, signal] = [this.get('route'), this.get('search'), new AbortController().signal];
+    const [route, signal] = [this.get('route'), new AbortController().signal];
     try {
       const family = await this.family(signal);
       const text = `${printable(route)}, tenant ${printable(family)}. ${effect}`;
@@ -428,7 +418,7 @@ export class JobsView extends ContentView<Job> {
       const { ids } = query;
       const changed =
         change === changes.retryMany && ids !== undefined && ids !== 'all'
-          ? await this.#retryUnlessSuperseded({ family, route }, searched, ids.split(','), signal)
+          ? await this.#retryUnlessSuperseded({ ids, family, route })
           : await this.connection.change(path, { ...parameters, family, route });
       if (!change.uncounted && changed.count > 0) this.#made = { change, route, ids };
       const waits = change === changes.runNow ? await this.#stillWaits({ family, route, id: ids ?? '' }, signal) : '';

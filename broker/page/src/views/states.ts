@@ -10,6 +10,7 @@ const tones = {
   unknown: 'plain',
   ready: 'plain',
   delayed: 'plain',
+  failing: 'bad',
   blocked: 'wait',
   suspended: 'plain',
   running: 'busy',
@@ -30,14 +31,26 @@ export function stateBadge(state: State | ListedState): HTMLElement {
 
 export const supersededMeans = 'A newer job with its unique key has completed, so its work is probably done.';
 
-/** Is stateBadge, but calls a job that is blocked by one of its steps suspended, and marks a superseded dead letter. */
-export function jobBadge(job: {
-  state: State | ListedState;
-  awaited_step?: string;
-  superseded?: boolean;
-}): HTMLElement {
+/** What listings, records and flows say about a job's state. */
+interface Stated {
+  readonly state: State | ListedState;
+  readonly awaited_step?: string;
+  readonly superseded?: boolean;
+  readonly failing?: boolean;
+  readonly waits?: readonly Answers['job_wait'][];
+}
+
+/** Whether a job waits for its next attempt after a failure. */
+export function isFailing({ failing, waits = [] }: Stated): boolean {
+  return failing ?? waits.some(({ cause }) => cause === 'backoff');
+}
+
+/** Is stateBadge, but tells suspended jobs from blocked ones, failing from delayed, and superseded from dead. */
+export function jobBadge(job: Stated): HTMLElement {
   const { state, awaited_step, superseded } = job;
   if (superseded)
     return Object.assign(badge(tones.superseded, 'superseded'), { title: `A dead letter. ${supersededMeans}` });
+  if (isFailing(job))
+    return Object.assign(badge(tones.failing, 'failing'), { title: 'It waits for its next attempt after a failure.' });
   return state === 'blocked' && awaited_step ? badge(tones.suspended, 'suspended') : stateBadge(state);
 }

@@ -25,10 +25,10 @@ func (j *Job) Waits() (w Waits) {
 	case j.state != Delayed:
 	case j.WaitsForRoom():
 		w.Add("room", nil, 0)
-	case j.waitsForChosenTime() || j.Attempts == 0 && j.LastErrorBytes() == 0:
-		w.Add("delay", nil, j.LastDueMs())
-	default:
+	case j.Failing():
 		w.Add("backoff", nil, j.LastDueMs())
+	default:
+		w.Add("delay", nil, j.LastDueMs())
 	}
 	if j.Awaits() != "" {
 		w.Add("step", nil, 0)
@@ -118,4 +118,9 @@ func (j *Job) addUntil(w *Waits, cause string, end clock.Instant) {
 // outlastedBy reports whether a cause that ends at a Unix time, or for 0 never, still applies after the job's delay.
 func (j *Job) outlastedBy(endMs int64) bool {
 	return endMs == 0 || j.state != Delayed || endMs > j.LastDueMs()
+}
+
+// Failing reports whether the job waits for its next attempt after a failure.
+func (j *Job) Failing() bool {
+	return j.state == Delayed && !j.WaitsForRoom() && !j.waitsForChosenTime() && (j.Attempts > 0 || j.LastErrorBytes() > 0)
 }

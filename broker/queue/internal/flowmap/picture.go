@@ -10,7 +10,7 @@ import (
 // The limits of a picture. The chosen job shows all its steps, and the chosen step all its jobs.
 const (
 	jobsShown    = 200
-	causesShown  = 5  // of each kind
+	causesShown  = 5  // of each kind, and of the failing jobs
 	membersShown = 5  // of a step, besides those that lead to a cause or to the chosen job
 	stepsShown   = 10 // the latest of a job, besides those that are awaited or lead to a shown job
 	aboveShown   = 40 // on the way up from one job; only a chain made with after is longer
@@ -37,8 +37,11 @@ func (s *Survey) Picture() adminapi.Flow {
 		JobCount: uint64(len(s.order)), Partial: s.Partial(),
 		DeadCauses: uint64(len(dead)), CancelledCauses: uint64(len(cancelled)),
 	}
+	var failing []*node
 	for _, n := range s.order {
 		switch {
+		case n.Failing:
+			failing = append(failing, n)
 		case n.State == adminapi.FlowJobStateCompleted:
 			flow.Completed++
 		case n.State == adminapi.FlowJobStateDead:
@@ -47,8 +50,9 @@ func (s *Survey) Picture() adminapi.Flow {
 			flow.Suspended++
 		}
 	}
+	flow.Failing = uint64(len(failing))
 	x := selection{Survey: s, shown: map[*node]bool{}}
-	x.choose(causes)
+	x.choose(slices.Concat(causes, first(failing, causesShown)))
 	slices.SortFunc(x.list, byID)
 	for _, n := range x.list {
 		job := x.describe(n)

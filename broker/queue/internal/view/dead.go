@@ -1,13 +1,10 @@
 package view
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
 	"io"
-	"math"
-	"slices"
 	"strconv"
 
 	"github.com/fitzwire/fitz/broker/domain"
@@ -18,7 +15,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/pattern"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // DeadLetters lists the dead letters of the selected queues. For a chosen one with a large body, it also yields a
@@ -89,54 +85,4 @@ func deadLetter(x state.Snapshot, c state.Content) adminapi.DeadLetter {
 		LargeBody: d.LargeBody > 0, HasAttachment: d.Attached, AttachmentSize: c.Files.Attachment.Size,
 		Priority: shownPriority(d.Priority), Group: d.Extras().Group, Unique: d.Extras().Unique,
 	}
-}
-
-// excerptBytes is how much of each body a search returns, because its answer is built in memory.
-const excerptBytes = 200
-
-// DeadSearch examines one page of a queue's dead letters, and returns those that contain a text in any case. It reads
-// them without the family lock.
-func (v Admin[F]) DeadSearch(ctx context.Context, p *admindispatch.DeadSearch) (adminapi.DeadSearch, error) {
-	text, after, limit := p.Text, p.After, pageSize(p.Limit)
-	result, wanted := adminapi.DeadSearch{Messages: []adminapi.QueueMessage{}}, bytes.ToLower([]byte(text))
-	examine := func(g glimpse) bool {
-		result.Examined++
-		switch c, listed := g.complete(excerptBytes); {
-		case !listed:
-		case text == "" || text == g.item.ID || mentions(&g.item, c, wanted):
-			g.item.ErrorPattern = errorPattern(g.item.LastError)
-			result.Messages = append(result.Messages, g.item)
-		case g.item.LargeBody:
-			result.UnsearchedBodies++
-		}
-		return ctx.Err() == nil
-	}
-	err := inBatches(ctx, v.View, p.Family, examine, func(f *state.Family) (slice []glimpse, more bool) {
-		q := f.Jobs.Queue(p.Route.Path())
-		if q == nil {
-			return nil, false
-		}
-		result.Total = uint64(q.DeadLetters().Len())
-		if after == math.MaxUint64 {
-			return nil, false
-		}
-		q.DeadLetters().Ascend(after+1, func(_ uint64, j *backlog.Job) bool {
-			if len(slice) == limit {
-				result.Next = slice[limit-1].item.ID
-				return false
-			}
-			slice = append(slice, glimpseOf(f, j))
-			return true
-		})
-		return slice, false
-	})
-	return result, err
-}
-
-// mentions reports whether a job's error, names, headers or inline body contain a lower-case text.
-func mentions(item *adminapi.QueueMessage, c state.Content, wanted []byte) bool {
-	in := func(s string) bool { return bytes.Contains(bytes.ToLower([]byte(s)), wanted) }
-	return in(item.LastError) || in(item.Group) || in(item.Unique) ||
-		slices.ContainsFunc(c.Headers, func(h wire.QueueHeader) bool { return in(h.Key) || in(h.Value) }) ||
-		bytes.Contains(bytes.ToLower(c.Body), wanted)
 }

@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -78,6 +79,10 @@ func (v *View[F]) loneJob(number uint32, r pattern.Route, id uint64) (adminapi.F
 		picture.Completed = 1
 	case adminapi.QueueJobStateDead:
 		picture.Dead, picture.Jobs[0].LastError = 1, job.LastError
+	case adminapi.QueueJobStateDelayed:
+		if slices.ContainsFunc(job.Waits, func(w adminapi.JobWait) bool { return w.Cause == "backoff" }) {
+			picture.Failing, picture.Jobs[0].Failing, picture.Jobs[0].LastError = 1, true, job.LastError
+		}
 	}
 	return picture, err
 }
@@ -122,7 +127,7 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 	}
 	job.State = n.State().String()
 	if j := n.Job; j != nil {
-		job.Attempts, job.AwaitedStep = j.Attempts, j.Awaits()
+		job.Attempts, job.AwaitedStep, job.Failing = j.Attempts, j.Awaits(), j.Failing()
 		if j.ReasonBytes > 0 || j.Cause != 0 {
 			x.failed[job.ID] = j.Record()
 		}

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x6c74cf761021ffe2;
+    public const ulong SpecFingerprint = 0xfbfca2449c80b711;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.5.0"
-SPEC_FINGERPRINT: Final = 0x6C74CF761021FFE2
+SPEC_FINGERPRINT: Final = 0xFBFCA2449C80B711
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -1,0 +1,91 @@
+// Finding one job among many, and reading what has happened to it.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { queue } from 'sdk/queue.js';
+import { eventually, expectAccessibleTwice, launch, rows, text } from './harness.js';
+import { change, mail, press, startOpen, unlock } from './operator.js';
+
+const browser = await launch();
+after(() => browser.close());
+
+const hourMs = 3_600_000;
+const orders = 'queue://acme/jobs/orders';
+const payments = 'queue://acme/jobs/payments';
+const taking = { reservationMs: hourMs, waitMs: 60_000 };
+const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).first().press('Enter');
+const search = (page: Page, wanted: string) => page.getByRole('textbox', { name: 'Search' }).fill(wanted);
+
+test('a search finds a job beyond the first page, and a finished one by its key', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  await jobs.send(mail, 'first', { unique: '<b>needle', keepFinishedMs: hourMs });
+  await jobs.send(mail, 'second', { keepFinishedMs: hourMs });
+  for (const job of await jobs.receive(mail, { ...taking, count: 2 })) await job.complete();
+  const hay = Array.from({ length: 500 }, () => ({ body: 'hay' }));
+  for (let i = 0; i < 5; i++) await jobs.sendMany(mail, hay);
+  await jobs.send(mail, 'a <b>Needle');
+  const page = await world.open(browser, `#/jobs?route=${mail}`);
+  await unlock(page);
+  await eventually(text(page, '#jobs .foot span'), '100 shown, and more follow');
+  await press(page, 'Show more');
+  await eventually(text(page, '#jobs .foot span'), '1,000 shown, and more follow');
+  await search(page, '<b>needle');
+  await eventually(() => rows(page, '#jobs', 'id', 'body'), ['2503 a <b>Needle']);
+  await eventually(text(page, '#jobs .foot span'), '1 shown. Searched 2,501 of 2,501 jobs.');
+  await follow(page, 'Finished jobs');
+  await eventually(() => rows(page, '#finished', 'id', 'job-state'), ['1 completed']);
+  await eventually(text(page, '#finished .foot span'), '1 shown. Searched 2 of 2 finished jobs.');
+  await expectAccessibleTwice(page);
+});
+
+test('a leader without the search still lists jobs, and searches dead letters', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  await jobs.sendMany(mail, [{ body: 'a' }, { body: 'b' }]);
+  for (const job of await jobs.receive(mail, { ...taking, count: 2 })) await job.reject('no');
+  const page = await world.open(browser, `#/jobs?route=${mail}&search=b`);
+  const unknown = { status: 404, json: { error: { code: 'path.unknown', message: 'unknown' } } };
+  await page.route('**/v1/queues/search?*', (route) => route.fulfill(unknown));
+  await unlock(page);
+  await eventually(text(page, '#jobs .foot span'), /^2 shown\. None were searched/);
+  await press(page, /^Dead/);
+  await eventually(text(page, '#jobs .foot span'), '1 shown. Searched 2 of 2 dead letters.');
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+test('order 5217 is found among 300 suspended flows, and its failing child is repaired', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  await jobs.configure(payments, { firstBackoffMs: hourMs, longestBackoffMs: hourMs });
+  await jobs.sendMany(
+    orders,
+    Array.from({ length: 300 }, (_, i) => ({ body: `{"order":${5000 + i}}` })),
+  );
+  for (let suspended = 0; suspended < 300; ) {
+    for (const order of await jobs.receive(orders, { ...taking, count: 100 })) {
+      const delayMs = order.id === 218n ? 0 : hourMs;
+      await jobs.send(payments, 'charge', { parent: order.asParent('pay'), delayMs });
+      await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
+      suspended++;
+    }
+  }
+  await (await jobs.receive(payments, taking))[0]?.retry('<i>charge failed');
+
+  const page = await world.open(browser, `#/jobs?route=${payments}&after=516`);
+  await unlock(page);
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state'), /^517 delayed,518 failing,519 delayed/);
+  await page.evaluate((hash) => location.assign(hash), `#/jobs?route=${orders}`);
+  await search(page, '5217');
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state', 'why'), ['218 suspended waits for pay']);
+  await eventually(text(page, '#jobs .inspector'), /failing job 518 in acme.jobs.payments: <i>charge failed/);
+  await follow(page, 'job 518 in');
+  await eventually(() => page.locator('.flow-job .badge').allTextContents(), ['suspended', 'failing']);
+  await eventually(text(page, '.breakage h3'), '1 job is failing, and will be tried again');
+  await expectAccessibleTwice(page);
+
+  await change(page, 'Run job now', 'Run job 518 now?');
+  await (await jobs.receive(payments, taking))[0]?.complete();
+  assert.equal((await jobs.receive(orders, taking))[0]?.id, 218n);
+  assert.deepEqual(world.changes.splice(0), [`/v1/queues/run?ids=518&family=1&route=${payments}`]);
+});

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+type queueSearchCmd struct {
+	Route string `arg:"" help:"queue://realm/area/resource"`
+	Text  string `arg:"" optional:"" help:"What a job must contain, in any case, or its ID (default: every job matches)."`
+	State string `enum:"all,unfinished,ready,delayed,blocked,suspended,running,dead,finished,completed,cancelled" default:"all" placeholder:"STATE" help:"Only jobs that are unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled (default all)."`
+	Count uint   `placeholder:"N" help:"At most N jobs. Without it, or with 0, all that match."`
+	Admin admin  `embed:""`
+}
+
+// Help is the long help text.
+func (*queueSearchCmd) Help() string {
+	return `It searches a job's body, headers, group, unique key, last error and awaited step. Large bodies are not searched, and
+standard error says how many there were. Unfinished jobs and dead letters come first, oldest first, and then finished jobs
+that have a record, newest first. A job that finishes meanwhile may be listed twice.
+
+A job is shown as failing while it waits for its next attempt after a failure. --state and --json call it delayed.
+--json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches.
+` + needsToken
+}
+
+// errEnough ends a search that has found --count jobs.
+var errEnough = errors.New("enough jobs were found")
+
+// Run lists the jobs that match.
+func (c *queueSearchCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Route); err != nil {
+		return err
+	}
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t, found := a.table("ID", "STATE", "ATTEMPTS", "GROUP", "UNIQUE", "STEP", "LAST ERROR"), uint(0)
+		examined, unsearched, err := c.each(ctx, k, func(m match) error {
+			found++
+			err := t.add(m.object, m.id, m.state, m.attempts,
+				cmp.Or(m.group, "-"), cmp.Or(m.unique, "-"), cmp.Or(m.step, "-"), cmp.Or(m.lastError, "-"))
+			if err == nil && found == c.Count {
+				return errEnough
+			}
+			return err
+		})
+		if errors.Is(err, errEnough) {
+			err = nil
+		}
+		if err := t.end(err); err != nil {
+			return err
+		}
+		if unsearched > 0 {
+			a.note("the bodies of %s were too large to search", counted(unsearched, "job"))
+		}
+		if found == 0 {
+			a.note("no match among %s", counted(examined, "job"))
+			return ended(exitFailure)
+		}
+		return nil
+	})
+}
+
+// each follows the cursor to the end, and calls take for each match.
+func (c *queueSearchCmd) each(ctx context.Context, k *asker, take func(match) error) (examined, unsearched uint64, _ error) {
+	query := queryOf("route", c.Route)
+	query.Set("state", c.State)
+	if c.Text != "" {
+		query.Set("text", c.Text)
+	}
+	for {
+		page, err := object[adminapi.QueueSearch](ctx, k, settings.AdminPathQueueSearch, query)
+		if err != nil {
+			return examined, unsearched, err
+		}
+		examined, unsearched = examined+page.Examined, unsearched+page.UnsearchedBodies
+		for _, m := range c.matches(page) {
+			if err := take(m); err != nil {
+				return examined, unsearched, err
+			}
+		}
+		if page.Next == "" {
+			return examined, unsearched, nil
+		}
+		query.Set("cursor", page.Next)
+	}
+}
+
+// match is a job or a record that a search has found.
+type match struct {
+	id, state, group, unique, step, lastError string
+	attempts                                  uint32
+	object                                    map[string]any
+}
+
+func (c *queueSearchCmd) matches(page adminapi.QueueSearch) (all []match) {
+	for _, m := range page.Messages {
+		all = append(all, c.unfinishedMatch(m))
+	}
+	for _, r := range page.Finished {
+		f := c.describe(r)
+		f.object["finished_at"] = r.FinishedAt
+		all = append(all, match{r.ID, r.State, r.Group, r.Unique, "", r.LastError, r.Attempts, f.object})
+	}
+	return all
+}
+
+// describe returns what jobs and records have in common.
+func (c *queueSearchCmd) describe(r adminapi.QueueJob) facts {
+	priority, _ := strconv.ParseInt(r.Priority, 10, 32) // zero if it is absent
+	object := map[string]any{"route": c.Route, "id": r.ID, "state": r.State, "attempts": r.Attempts, "sent_at": r.SentAt}
+	f := facts{object: withJobOptions(object, r.Group, r.Unique, int32(priority))}
+	addIfSet(&f, "last_error", r.LastError)
+	return f
+}
+
+func (c *queueSearchCmd) unfinishedMatch(m adminapi.QueueMessage) match {
+	state := m.State
+	if state == adminapi.QueueMessageStateReserved {
+		state = adminapi.QueueJobStateRunning
+	}
+	f := c.describe(adminapi.QueueJob{
+		ID: m.ID, State: state, Attempts: m.Attempts, SentAt: m.SentAt, Group: m.Group, Unique: m.Unique,
+		Priority: m.Priority, LastError: m.LastError,
+	})
+	addIfSet(&f, "ready_at", m.ReadyAt)
+	addIfSet(&f, "awaited_step", m.AwaitedStep)
+	addIfSet(&f, "superseded", m.Superseded)
+	headers := map[string]string{}
+	for _, h := range m.Headers {
+		headers[h.Name] = h.Value
+	}
+	f.object["headers"], f.object["bytes"] = headers, m.Size
+	body, _ := base64.StdEncoding.DecodeString(m.Body) // the broker has encoded it
+	withBytes(f.object, "body_start", body)
+	switch {
+	case slices.ContainsFunc(m.Waits, func(w adminapi.JobWait) bool { return w.Cause == "backoff" }):
+		state, f.object["failing"] = "failing", true
+	case state == adminapi.QueueMessageStateBlocked && m.AwaitedStep != "":
+		state = "suspended"
+	}
+	return match{m.ID, state, m.Group, m.Unique, m.AwaitedStep, m.LastError, m.Attempts, f.object}
+}
