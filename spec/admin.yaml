@@ -341,6 +341,23 @@ paths:
         example: {id: "2", state: completed, attempts: 1, max_attempts: 25, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_failures:
+    path: /v1/queues/failures
+    handler: queue
+    audit: read
+    guarded: true
+    doc: "The first failure of a job and its latest four, each with its worker, causes and stack trace."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: id, type: u64, required: true, example: "2", doc: "The job's ID."}
+    answers:
+      - status: 200
+        type: job_failures
+        doc: "The failures, the oldest first. An unknown job has none."
+        example: {failures: [{failed_at: "2026-01-02T03:04:01.000Z", attempt: 1, service: mailer, address: "10.0.0.7:51234", reason: "mailbox is full", causes: "SMTPError: 552", trace: "at send (mail.js:12)"}]}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_finished:
     path: /v1/queues/finished
     handler: queue
@@ -1346,6 +1363,20 @@ types:
       - {name: expires_at, type: string, optional: true, doc: "When an unfinished job expires, RFC 3339."}
       - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
       - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
+  job_failures:
+    doc: The stored failures of a job.
+    fields:
+      - {name: failures, type: list<job_failure>, doc: "The failures, the oldest first."}
+  job_failure:
+    doc: One failed attempt of a job. Its texts are a worker's.
+    fields:
+      - {name: failed_at, type: string, doc: "When the broker learned of it, RFC 3339."}
+      - {name: attempt, type: u32, doc: "The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated."}
+      - {name: service, type: string, optional: true, doc: "The worker's service name."}
+      - {name: address, type: string, optional: true, doc: "The worker's network address."}
+      - {name: reason, type: string, doc: "The worker's error, or how the attempt was lost."}
+      - {name: causes, type: string, optional: true, doc: "The errors that the reason wraps or groups, one on each line."}
+      - {name: trace, type: string, optional: true, doc: "The stack trace."}
   flow:
     doc: The jobs that steps link to one job.
     fields:
@@ -1406,6 +1437,7 @@ types:
       - {name: due_at, type: string, doc: "When it was first ready, RFC 3339."}
       - {name: body, type: string, doc: "Its body in base64."}
       - {name: reason, type: string, doc: "Why it was rejected, why its last attempt failed, or expired. It is a worker's text, and may be empty."}
+      - {name: causes, type: string, optional: true, doc: "The errors that its latest failure wraps or groups, one on each line. They are a worker's text."}
       - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
       - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
       - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
@@ -1760,6 +1792,7 @@ types:
       - {name: body, type: string, doc: "Its body in base64, cut to max_bytes."}
       - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
       - {name: last_error, type: string, doc: "Why its last attempt failed, or why it is dead. It is a worker's text, and may be empty."}
+      - {name: causes, type: string, optional: true, doc: "The errors that its latest failure wraps or groups, one on each line. They are a worker's text."}
       - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
       - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}

@@ -882,6 +882,18 @@ bounds:
     {default: 1024, unit: "bytes", scope: "reason of a retry or a dead letter", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006; the SDKs shorten a longer reason",
      because: "A reason is stored and logged."}
+  queue_trace_bytes_max:
+    {default: 8192, unit: "bytes", scope: "stack trace of a failure", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006; the SDKs and the HTTP API cut the middle of a longer trace",
+     because: "All failures of a job fit one reply."}
+  queue_failures_max:
+    {default: 5, unit: "stored failures", scope: "job", chosen_by: peer, reaction: evict,
+     beyond: "the second oldest is replaced",
+     because: "The first failure often explains the later ones."}
+  queue_failure_bytes_max:
+    {default: 67108864, least: 0, unit: "bytes of stored failures, 0 for none", scope: "family, and at most an eighth of its quota or share of the disk", chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "the oldest jobs lose their failures, which are counted and logged, and keep their last errors (Q-202)",
+     because: "An outage that fails every job must fill no quota and no disk."}
   queue_retry_delay_ms_max:
     {default: 31536000000, unit: "ms", scope: "213", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",

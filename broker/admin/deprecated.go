@@ -152,6 +152,11 @@ func (queueFunctions) QueueLargestGroups(context.Context, *admindispatch.QueueLa
 	return errors.New("the largest groups need Options.Queue")
 }
 
+// QueueFailures fails, because the deprecated options have no function for it.
+func (queueFunctions) QueueFailures(context.Context, *admindispatch.QueueFailures) (adminapi.JobFailures, error) {
+	return adminapi.JobFailures{}, errors.New("the failures of a job need Options.Queue")
+}
+
 func (f queueFunctions) QueueJob(_ context.Context, p *admindispatch.QueueJob) (adminapi.QueueJob, error) {
 	lookUp := f.Jobs.Job
 	if p.Recent {

@@ -28,11 +28,12 @@ func (o Options) queuePages() map[string]http.Handler {
 		settings.AdminPathQueueStoppedGroups: paged("groups", lists(h.QueueStoppedGroups), nil),
 		settings.AdminPathQueueLargestGroups: paged("groups", lists(h.QueueLargestGroups), nil),
 
-		settings.AdminPathQueueDemand: reads(h.QueueDemand),
-		settings.AdminPathQueueJob:    reads(h.QueueJob),
-		settings.AdminPathQueueFlow:   reads(h.QueueFlow),
-		settings.AdminPathQueueSearch: reads(h.QueueSearch),
-		settings.AdminPathDeadSearch:  reads(h.DeadSearch),
+		settings.AdminPathQueueDemand:   reads(h.QueueDemand),
+		settings.AdminPathQueueJob:      reads(h.QueueJob),
+		settings.AdminPathQueueFailures: reads(h.QueueFailures),
+		settings.AdminPathQueueFlow:     reads(h.QueueFlow),
+		settings.AdminPathDeadSearch:    reads(h.DeadSearch),
+		settings.AdminPathQueueSearch:   reads(h.QueueSearch),
 
 		settings.AdminPathQueueConfigure: changes(o, h.QueueConfigure),
 		settings.AdminPathQueuePause:     changes(o, h.QueuePause),

@@ -32,6 +32,7 @@ type fate struct {
 	at  clock.Instant // the end of the delay
 
 	shortage *backlog.Shortage // for which it waits instead of being ready, or nil
+	failure  *failure          // nil unless an attempt has failed
 }
 
 // decide returns the fate of a job after an event, and changes nothing.
@@ -70,6 +71,7 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 		d.SetExtras(extras)
 		x.Details = &d
 	}
+	f.storeFailure(batch, x)
 	j.Save(batch, x.to, x.Details)
 	f.streamDeath(batch, x)
 	if x.Reason != "" && x.Details.ReasonBytes > 0 && !j.Erased() {
@@ -106,6 +108,7 @@ func (a *attempts) end(j *backlog.Job, e outcome.Event) {
 // key, a step or a WAIT would see, is synced first: the job could otherwise run again after them.
 func (a *attempts) endIn(batch *store.Batch, j *backlog.Job, e outcome.Event) {
 	f, x := a.family, a.decide(j, e)
+	x.failure = f.lostAttempt(j, e.Kind)
 	if x.Lost {
 		f.domain.metrics.LostTotal.Inc()
 	}
@@ -152,7 +155,7 @@ func (a *attempts) abandon(j *backlog.Job, orderly bool) {
 		blame = f.Jobs.AssignBlame(j)
 	}
 	if finished := orderly && !j.Settles(); j.Kept() || j.MayRunUnstored() && !finished {
-		f.Jobs.Orphan(j, blame)
+		f.Jobs.Orphan(j, blame, f.workerOf(j))
 	} else {
 		a.lose(j, outcome.SessionEnded, blame)
 	}

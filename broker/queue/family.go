@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/dedup"
+	"github.com/fitzwire/fitz/broker/queue/internal/failures"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
 	"github.com/fitzwire/fitz/broker/queue/internal/index"
 	"github.com/fitzwire/fitz/broker/queue/internal/matching"
@@ -28,6 +29,7 @@ type family struct {
 	state.Family
 	domain   *Domain
 	sweeper  *history.Sweeper
+	failures *failures.Writer
 	attempts attempts
 	waiters  waiters
 
@@ -64,6 +66,7 @@ func (f *family) Init() {
 // install gives an index to a family that has had no request.
 func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics)
+	f.failures = failures.NewWriter(&f.Base, x.Wheel, f.domain.metrics)
 	f.Jobs.Env.StoresMarks = func() bool { return f.domain.Stores(wire.CapJobStates) }
 	f.Matcher.Use(x.Jobs, x.Wheel)
 	f.Outbox = f.newOutbox()

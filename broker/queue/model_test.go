@@ -479,6 +479,7 @@ func (m *model) stored() map[*job]bool {
 		}
 		j := m.jobs[at]
 		var due, size, attempts uint64
+		_, value = domain.CutFields[wire.QueueStoredJob](value)
 		store.ReadNumbers(value, &due, &size, &attempts)
 		there[j], j.id, j.attempts = true, id, int64(attempts)
 		j.dead = m.Limits.QueueAttemptsMax > 0 && j.attempts >= m.Limits.QueueAttemptsMax

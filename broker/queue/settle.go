@@ -35,7 +35,7 @@ var settlementEvents = [...]outcome.Kind{
 func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueSettleRequestView) {
 	n, bytes := req.Settlements.Len(), len(req.Route)
 	for x := range req.Settlements.All() {
-		bytes += wire.QueueSettlementMinSize + len(x.Reason) + len(x.Result)
+		bytes += wire.QueueSettlementMinSize + len(x.Reason) + len(x.Result) + len(x.Causes) + len(x.Trace)
 	}
 	changes := &settlements{batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n)}
 	changes.measureRoom(d, s.Family())
@@ -65,7 +65,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			}
 			accepted := accepts(j, session, &x, now) && f.mayComplete(j, x.Token)
 			if accepted && (!changes.losesResult(f, j, &x) || j.HeldBy(j.Holder(), x.Token, now)) {
-				changes.write(f, j, &x)
+				changes.write(f, j, &x, reportedFailure(s, &x, changes.noRoom))
 				counts[x.Outcome]++
 			} else {
 				reply.Stale = append(reply.Stale, x.MessageID)
@@ -131,8 +131,8 @@ func (c *settlements) losesResult(f *family, j *backlog.Job, x *wire.QueueSettle
 	return f.claimRoom(j, "", finishedWork, need) != nil
 }
 
-// write adds a settlement that its job accepts.
-func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementView) {
+// write adds a settlement that its job accepts, with its failure or nil.
+func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementView, failed *failure) {
 	if c.losesResult(f, j, x) {
 		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.ResultLost}))
 		return
@@ -161,9 +161,11 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	}
 	if e.Kind == outcome.Released {
 		f.attempts.endIn(&c.batch, j, e)
-	} else {
-		c.fail(f, f.attempts.decide(j, e))
+		return
 	}
+	next := f.attempts.decide(j, e)
+	next.failure = failed
+	c.fail(f, next)
 }
 
 // fail adds a fate. Its job looks reserved until that is durable.

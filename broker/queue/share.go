@@ -173,7 +173,7 @@ func (s *Share) Freed() (freed int64) {
 func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	f := s.mailbox.Family
 	for i := range s.completions {
-		s.completed.write(f, s.completions[i].job, &s.completions[i].settlement)
+		s.completed.write(f, s.completions[i].job, &s.completions[i].settlement, nil)
 	}
 	*batch = append(*batch, s.completed.batch...)
 	for i := range s.sends {

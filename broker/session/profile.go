@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
 // profile is what operators recognise a session by. It belongs to the lock of the session.
@@ -22,6 +24,17 @@ func (s *Session) remember(field *string, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	*field = text
+}
+
+// Origin is for peer.OriginOf.
+func (s *Session) Origin() peer.Origin {
+	s.mu.Lock()
+	origin := peer.Origin{Service: s.profile.service}
+	s.mu.Unlock()
+	if address := s.conn.RemoteAddr(); address != nil {
+		origin.Address = codec.CutText(strings.ToValidUTF8(address.String(), ""), bounds.ServiceNameMax)
+	}
+	return origin
 }
 
 // After returns the sessions whose incarnation is above a number, retained ones included, in that order.

@@ -123,6 +123,7 @@ const (
 	QueueBodies         Table = 'b' // id: body, headers
 	QueueMessages       Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
 	QueueReasons        Table = 'e' // id: why its last attempt failed
+	QueueFailures       Table = 'A' // id and slot: a failed attempt, with its worker, causes and stack trace
 	QueueKeys           Table = 'y' // path, idempotency key: sequence, first id, time with any lifetime, and its duplicates
 	QueuePolicies       Table = 'p' // path: its settings
 	QueueRecords        Table = 'o' // path, id: the record of a finished job
@@ -153,6 +154,13 @@ const (
 	DomainRows          Table = 'X' // the number of a user's domain, "v" and a path: its stored struct; "t": the largest fencing token that may be in use
 	FileReferences      Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
+
+// Counts reports whether the table's rows count for their family's quota. Failures have a limit of their own, so that an
+// outage of workers cannot stop sends.
+func (t Table) Counts() bool { return t != QueueFailures }
+
+// Counted reports whether a key belongs to such a table.
+func Counted(key []byte) bool { return len(key) == 0 || Table(key[0]).Counts() }
 
 const nameOffset = 5 // behind table and family
 

@@ -92,7 +92,9 @@ func (m *memory) release(p *pair, snapshots []*memorySnapshot) {
 
 func (m *memory) count(p *pair, bytes int64) {
 	m.used.Add(bytes)
-	m.usage[familyOf(p.Key)] += bytes
+	if Counted(p.Key) {
+		m.usage[familyOf(p.Key)] += bytes
+	}
 }
 
 func (m *memory) Usage(family uint32) int64 {

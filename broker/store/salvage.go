@@ -117,6 +117,9 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("the body of message %d", n)
 	case QueueReasons:
 		what = fmt.Sprintf("the last error of message %d", n)
+	case QueueFailures:
+		n, _ = Key{Suffix: k.Suffix[:min(8, len(k.Suffix))]}.Number()
+		what = fmt.Sprintf("a failure of message %d", n)
 	case QueueMessages:
 		what = fmt.Sprintf("%q message %d", "queue://"+k.Name, n)
 	case QueueKeys:

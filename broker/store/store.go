@@ -76,16 +76,16 @@ type Store struct {
 	tenants  tenants
 	states   atomic.Pointer[FamilyStateMap]
 
-	closed        atomic.Pointer[string] // why nothing is accepted; nil while it serves
-	pending       atomic.Int64           // bytes
-	free, reserve atomic.Uint64
-	measured      atomic.Int64 // clock.Instant
-	spaceProbe    Probe        // runs measure for sessions and scrapes
-	flusher       sync.WaitGroup
-	copying       chan struct{} // held while a backup is written
-	ended         chan struct{} // closed at ErrEnded
-	flushAlways   bool
-	volatile      bool
+	closed               atomic.Pointer[string] // why nothing is accepted; nil while it serves
+	pending              atomic.Int64           // bytes
+	free, reserve, total atomic.Uint64
+	measured             atomic.Int64 // clock.Instant
+	spaceProbe           Probe        // runs measure for sessions and scrapes
+	flusher              sync.WaitGroup
+	copying              chan struct{} // held while a backup is written
+	ended                chan struct{} // closed at ErrEnded
+	flushAlways          bool
+	volatile             bool
 
 	mu        sync.Mutex
 	work      sync.Cond
@@ -243,6 +243,7 @@ func (s *Store) belowReserve() bool { return s.free.Load() < s.reserve.Load()+ui
 func (s *Store) measure() {
 	free, total := s.engine.Space()
 	s.free.Store(free)
+	s.total.Store(total)
 	s.reserve.Store(Reserve(s.limits, total))
 	if free < s.reserve.Load() {
 		s.files.Reclaim()

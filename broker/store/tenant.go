@@ -74,10 +74,10 @@ func familyOf(key []byte) uint32 {
 	return binary.BigEndian.Uint32(key[1:])
 }
 
-// added returns the bytes of the pairs that the batch sets.
+// added returns the bytes of the pairs that the batch sets, as far as they count for a quota.
 func (b Batch) added() (bytes int64) {
 	for _, op := range b {
-		if op.Verb == Set {
+		if op.Verb == Set && Counted(op.Key) {
 			bytes += int64(len(op.Key) + len(op.Value))
 		}
 	}
@@ -105,6 +105,13 @@ func (s *Store) For(family uint32) Tenant { return Tenant{s, family} }
 
 // Quota returns the family's quota in bytes, or 0 if it has none.
 func (t Tenant) Quota() int64 { return t.tenants.quotas[t.family] }
+
+// Capacity returns the family's quota or its equal share of the whole storage, whichever is less. It reads nothing from
+// the disk.
+func (t Tenant) Capacity() int64 {
+	share := int64(min(t.total.Load(), plenty)) / int64(max(t.tenants.families, 1))
+	return min(cmp.Or(t.Quota(), plenty), cmp.Or(share, plenty))
+}
 
 // Usage returns the bytes of the family's rows and files that count for its quota. The store must
 // be open.

@@ -178,6 +178,7 @@ names.capabilities = {
   [39] = "orderly_close",
   [40] = "flow_scope",
   [41] = "job_states",
+  [42] = "job_history",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1256,6 +1257,22 @@ layouts["queue.job_wait"] = {
   {name = "not_before", kind = "number", size = 8, presence = "flag",
     doc = "When this cause ends, if that is known. The job may then wait for another."},
 }
+layouts["queue.job_failure"] = {
+  {name = "failed_at", kind = "number", size = 8,
+    doc = "When the broker learned of it."},
+  {name = "attempt", kind = "number", size = 4,
+    doc = "The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated."},
+  {name = "service", kind = "string",
+    doc = "The worker's service name, or empty."},
+  {name = "address", kind = "string",
+    doc = "The worker's network address, or empty if that is unknown."},
+  {name = "reason", kind = "string",
+    doc = "The worker's error, or how the attempt was lost."},
+  {name = "causes", kind = "string",
+    doc = "The errors that the reason wraps or groups, one on each line, or empty."},
+  {name = "trace", kind = "string",
+    doc = "The stack trace, or empty."},
+}
 layouts["queue.stall"] = {
   {name = "cause", kind = "number", size = 1, names = "queue.stall_cause", closed = true,
     doc = "Why they wait."},
@@ -1409,6 +1426,14 @@ layouts["queue.settlement_job_steering"] = {
     doc = "Also pause the job's group for this long, or its queue if it has no group. It never shortens a pause."},
   {name = "pause_queue", kind = "bool", presence = "flag",
     doc = "The pause applies to the whole queue, even if the job has a group."},
+}
+layouts["queue.settlement_job_history"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "causes", kind = "string", presence = "flag",
+    doc = "For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators can read them."},
+  {name = "trace", kind = "string", presence = "flag",
+    doc = "For retry and reject. The stack trace. Only consumers and operators can read it."},
 }
 layouts["queue.message_info_job_steering"] = {
   {name = "index", kind = "number", size = 4,
@@ -1644,6 +1669,8 @@ layouts["queue.settle.request"] = {
   {name = "settlements_job_endings", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_endings"}, presence = "tail_flag",
     doc = "The later fields of settlements, for each item that has any, by rising index."},
   {name = "settlements_job_steering", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_steering"}, presence = "tail_flag",
+    doc = "The later fields of settlements, for each item that has any, by rising index."},
+  {name = "settlements_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_history"}, presence = "tail_flag",
     doc = "The later fields of settlements, for each item that has any, by rising index."},
 }
 layouts["queue.settle.reply"] = {
@@ -2121,6 +2148,16 @@ layouts["queue.largest_groups.reply"] = {
     doc = "The groups."},
   {name = "truncated", kind = "bool",
     doc = "Whether more groups have a waiting job."},
+}
+layouts["queue.failures.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the job."},
+}
+layouts["queue.failures.reply"] = {
+  {name = "failures", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.job_failure"},
+    doc = "The failures."},
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -3394,6 +3431,8 @@ messages.to_broker[263] = {name = "queue.drop_dead_letter", form = "request", la
 messages.to_client[263] = {name = "queue.drop_dead_letter", form = "reply", status = true, layouts = {"queue.drop_dead_letter.reply"}}
 messages.to_broker[264] = {name = "queue.largest_groups", form = "request", layouts = {"queue.largest_groups.request"}}
 messages.to_client[264] = {name = "queue.largest_groups", form = "reply", status = true, layouts = {"queue.largest_groups.reply"}}
+messages.to_broker[265] = {name = "queue.failures", form = "request", layouts = {"queue.failures.request"}}
+messages.to_client[265] = {name = "queue.failures", form = "reply", status = true, layouts = {"queue.failures.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

@@ -1110,7 +1110,9 @@ var Capability = {
    * Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
    * waiting jobs.
    */
-  jobStates: 2199023255552n
+  jobStates: 2199023255552n,
+  /** The failures of a job, with their causes and stack traces. */
+  jobHistory: 4398046511104n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1552,7 +1554,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0xfbfca2449c80b711n;
+var specFingerprint = 0x1fb63eb27ea7b18dn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1987,6 +1989,7 @@ classify("request", [
   262,
   263,
   264,
+  265,
   300,
   301,
   400,

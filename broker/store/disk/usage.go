@@ -55,10 +55,10 @@ func (m *meter) count(batches []store.Batch) (wasteful bool) {
 		for _, op := range batch {
 			size := int64(len(op.Key) + len(op.Value))
 			a.changed += size
-			if op.Verb == store.Set {
-				a.written += size
-			} else {
+			if op.Verb != store.Set {
 				a.removed = true
+			} else if store.Counted(op.Key) {
+				a.written += size
 			}
 		}
 		wasteful = wasteful || a.wasteful()
@@ -160,10 +160,13 @@ func (e *engine) liveBytes(r keyRange, most uint64) (bytes uint64) {
 
 type keyRange struct{ low, high []byte }
 
-// rangesOf returns a family's keys in every table.
+// rangesOf returns a family's keys in every table that counts for its quota.
 func rangesOf(family uint32) (ranges []keyRange) {
 	formats := store.Formats()
 	for _, t := range formats.Tables(formats.Latest()) {
+		if !t.Counts() {
+			continue
+		}
 		ranges = append(ranges, keyRange{
 			binary.BigEndian.AppendUint32([]byte{byte(t)}, family), binary.BigEndian.AppendUint32([]byte{byte(t)}, family+1),
 		})

@@ -13,7 +13,8 @@ import (
 
 // Session is a negotiated session with every permission, which keeps what it is sent. One goroutine uses it.
 type Session struct {
-	peer.Session // nil, for what these domains do not call
+	From         peer.Origin // what Origin returns
+	peer.Session             // nil, for what these domains do not call
 
 	// FamilyNumber is 1 at first. With Full no push finds room, and the session is congested. With Unlabelled requests have no label.
 	FamilyNumber     uint32
@@ -166,6 +167,7 @@ func (s *Session) End() {
 
 // The methods of peer.Session.
 
+func (s *Session) Origin() peer.Origin                               { return s.From }
 func (s *Session) Number() uint64                                    { return s.number }
 func (s *Session) Family() uint32                                    { return s.FamilyNumber }
 func (s *Session) Wants(c wire.Capabilities) bool                    { return s.Wanted&c != 0 }

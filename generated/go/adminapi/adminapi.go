@@ -644,6 +644,30 @@ const (
 	QueueJobStateCancelled = "cancelled"
 )
 
+// JobFailures is an object: the stored failures of a job.
+type JobFailures struct {
+	// The failures, the oldest first.
+	Failures []JobFailure `json:"failures"`
+}
+
+// JobFailure is an object: one failed attempt of a job. Its texts are a worker's.
+type JobFailure struct {
+	// When the broker learned of it, RFC 3339.
+	FailedAt string `json:"failed_at"`
+	// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+	Attempt uint32 `json:"attempt"`
+	// The worker's service name.
+	Service string `json:"service,omitempty"`
+	// The worker's network address.
+	Address string `json:"address,omitempty"`
+	// The worker's error, or how the attempt was lost.
+	Reason string `json:"reason"`
+	// The errors that the reason wraps or groups, one on each line.
+	Causes string `json:"causes,omitempty"`
+	// The stack trace.
+	Trace string `json:"trace,omitempty"`
+}
+
 // Flow is an object: the jobs that steps link to one job.
 type Flow struct {
 	// Jobs that were examined.
@@ -773,6 +797,8 @@ type DeadLetter struct {
 	Body string `json:"body"`
 	// Why it was rejected, why its last attempt failed, or expired. It is a worker's text, and may be empty.
 	Reason string `json:"reason"`
+	// The errors that its latest failure wraps or groups, one on each line. They are a worker's text.
+	Causes string `json:"causes,omitempty"`
 	// When the broker accepted it, RFC 3339.
 	SentAt string `json:"sent_at"`
 	// The headers that it was sent with.
@@ -1494,6 +1520,8 @@ type QueueMessage struct {
 	Headers []MessageHeader `json:"headers"`
 	// Why its last attempt failed, or why it is dead. It is a worker's text, and may be empty.
 	LastError string `json:"last_error"`
+	// The errors that its latest failure wraps or groups, one on each line. They are a worker's text.
+	Causes string `json:"causes,omitempty"`
 	// True if the stored message cannot be read. Its body and headers are then empty.
 	Corrupt bool `json:"corrupt,omitempty"`
 	// True if the body is larger than one record. The member body is then empty, and a client can read it.

@@ -120,6 +120,20 @@ func (p *QueueJob) Parse(q Query) {
 	p.Recent = q.Flag("recent")
 }
 
+// QueueFailures are the parameters of /v1/queues/failures.
+type QueueFailures struct {
+	Family uint32
+	Route  pattern.Route
+	ID     uint64
+}
+
+// Parse reads them from a request.
+func (p *QueueFailures) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	p.ID = q.Number("id", 0, 1<<64-1)
+}
+
 // QueueFinished are the parameters of /v1/queues/finished.
 type QueueFinished struct {
 	Family      uint32
@@ -607,6 +621,8 @@ type QueueHandler interface {
 	QueueGroups(ctx context.Context, p *QueueGroups, yield func(item adminapi.HeldGroup) bool) error
 	// QueueJob serves /v1/queues/job.
 	QueueJob(ctx context.Context, p *QueueJob) (adminapi.QueueJob, error)
+	// QueueFailures serves /v1/queues/failures.
+	QueueFailures(ctx context.Context, p *QueueFailures) (adminapi.JobFailures, error)
 	// QueueFinished serves /v1/queues/finished.
 	QueueFinished(ctx context.Context, p *QueueFinished, yield func(item adminapi.QueueJob) bool) error
 	// QueueConfigure serves /v1/queues/configure.

@@ -131,6 +131,7 @@ type Limits struct {
 	QueueLenientLosses                 int64 // 0 for off, 1 for on
 	QueueBackoffFirstMs                int64 // ms
 	QueueBackoffMaxMs                  int64 // ms
+	QueueFailureBytesMax               int64 // bytes of stored failures, 0 for none
 	QueueKeyMs                         int64 // ms
 	QueueKeysMax                       int64 // idempotency keys
 	QueueKeyLifetimeSecsMax            int64 // s
@@ -354,6 +355,7 @@ func Default() Limits {
 		QueueLenientLosses:                 QueueLenientLosses,
 		QueueBackoffFirstMs:                QueueBackoffFirstMs,
 		QueueBackoffMaxMs:                  QueueBackoffMaxMs,
+		QueueFailureBytesMax:               QueueFailureBytesMax,
 		QueueKeyMs:                         QueueKeyMs,
 		QueueKeysMax:                       QueueKeysMax,
 		QueueKeyLifetimeSecsMax:            QueueKeyLifetimeSecsMax,
@@ -732,6 +734,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueBackoffFirstMs
 	case "queue_backoff_max_ms":
 		return &l.QueueBackoffMaxMs
+	case "queue_failure_bytes_max":
+		return &l.QueueFailureBytesMax
 	case "queue_key_ms":
 		return &l.QueueKeyMs
 	case "queue_keys_max":

@@ -97,6 +97,8 @@ type QueueHandler interface {
 	DropDeadLetter(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueDropDeadLetterRequestView)
 	// LargestGroups: list the groups that have the most waiting jobs.
 	LargestGroups(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueLargestGroupsRequestView)
+	// Failures: read the stored failures of a job.
+	Failures(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueFailuresRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -1289,5 +1291,32 @@ func (t *Table) queueLargestGroups(s peer.Session, call peer.Call, value []byte)
 		return Done
 	}
 	t.Queue.LargestGroups(s, call, target, req)
+	return Done
+}
+
+// queueFailures serves message 265.
+func (t *Table) queueFailures(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueFailuresRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Failures(s, call, target, req)
 	return Done
 }

@@ -354,6 +354,8 @@ var All = []httpshape.Endpoint{
 		{Name: "undecodable", Kind: "bool", Path: "Settlements*.Undecodable?"},
 		{Name: "pause", Kind: "duration", Path: "Settlements*.Pause?", Min: 1, Max: 86400000, Limit: "queue_worker_pause_ms_max", Unit: 1},
 		{Name: "pause_queue", Kind: "bool", Path: "Settlements*.PauseQueue?"},
+		{Name: "causes", Kind: "string", Path: "Settlements*.Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, Max: 8192, Limit: "queue_trace_bytes_max"},
 	}},
 	{Name: "queue.reject", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -366,6 +368,8 @@ var All = []httpshape.Endpoint{
 			{Name: "release", Number: 4},
 		}},
 		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "causes", Kind: "string", Path: "Settlements*.Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
+		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, Max: 8192, Limit: "queue_trace_bytes_max"},
 	}},
 	{Name: "queue.snooze", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -875,6 +879,22 @@ var All = []httpshape.Endpoint{
 			}},
 		}},
 		{Name: "truncated", Kind: "bool", Path: "Truncated", Required: true},
+	}},
+	{Name: "queue.failures", Type: 265, ReadOnly: true, Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
+	}, Reply: []httpshape.Member{
+		{Name: "failures", Kind: "array", Path: "Failures", Required: true, Members: []httpshape.Member{
+			{Kind: "object", Members: []httpshape.Member{
+				{Name: "failed_at", Kind: "time", Path: "FailedAt", Required: true},
+				{Name: "attempt", Kind: "integer", Path: "Attempt", Required: true},
+				{Name: "service", Kind: "string", Path: "Service", Required: true},
+				{Name: "address", Kind: "string", Path: "Address", Required: true},
+				{Name: "reason", Kind: "string", Path: "Reason", Required: true},
+				{Name: "causes", Kind: "string", Path: "Causes", Required: true},
+				{Name: "trace", Kind: "string", Path: "Trace", Required: true},
+			}},
+		}},
 	}},
 	{Name: "stream.append", Type: 610, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "stream"},

@@ -1034,6 +1034,36 @@ func _decodeQueueLargestGroups(r wire.QueueLargestGroupsReply) (v QueueLargestGr
 	return v
 }
 
+// QueueJobFailure is one failed attempt of a job.
+type QueueJobFailure struct {
+	// When the broker learned of it. It is truncated to milliseconds.
+	FailedAt time.Time
+	// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+	Attempt uint32
+	// The worker's service name, or empty. The limit is 128 bytes (service_name_max).
+	Service string
+	// The worker's network address, or empty if that is unknown. The limit is 128 bytes (service_name_max).
+	Address string
+	// The worker's error, or how the attempt was lost. The limit is 1024 bytes (queue_reason_bytes_max).
+	Reason string
+	// The errors that the reason wraps or groups, one on each line, or empty. The limit is 1024 bytes
+	// (queue_reason_bytes_max).
+	Causes string
+	// The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max).
+	Trace string
+}
+
+func _decodeQueueJobFailure(r wire.QueueJobFailure) (v QueueJobFailure) {
+	v.FailedAt = decodeInstant(r.FailedAt)
+	v.Attempt = r.Attempt
+	v.Service = r.Service
+	v.Address = r.Address
+	v.Reason = r.Reason
+	v.Causes = r.Causes
+	v.Trace = r.Trace
+	return v
+}
+
 // StreamLocation is the result of stream.locate.
 type StreamLocation struct {
 	// Where to start reading.
@@ -2734,6 +2764,33 @@ func (c *QueueClient) LargestGroups(ctx context.Context, route string, o *QueueL
 		return v, err
 	}
 	return _decodeQueueLargestGroups(r), nil
+}
+
+// QueueFailuresOptions are the options of Failures. Nil and the zero value mean the defaults.
+type QueueFailuresOptions struct {
+}
+
+// Failures returns the first failure of a job and its latest four, the oldest first, each with its worker, causes
+// and stack trace. It needs consume access, because a trace can show what a sender must not see. It fails with
+// conn.unsupported if the broker lacks the capability job_history.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// storage.corrupt.
+//
+// route: The queue.
+//
+// messageID: The ID of the job.
+func (c *QueueClient) Failures(ctx context.Context, route string, messageID uint64, o *QueueFailuresOptions) (v []QueueJobFailure, err error) {
+	e := encoder{op: &sdk.QueueFailuresOperation, route: route}
+	var request wire.QueueFailuresRequest
+	request.Route = route
+	request.MessageID = messageID
+	var r wire.QueueFailuresReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = sdk.Convert(r.Failures, func(one wire.QueueJobFailure) QueueJobFailure { return _decodeQueueJobFailure(one) })
+	return v, nil
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.

@@ -355,6 +355,7 @@ const (
 	OpQueueRetryDead       = "queue.retry_dead"       // Requeue one dead letter.
 	OpQueueDropDead        = "queue.drop_dead"        // Remove one dead letter.
 	OpQueueLargestGroups   = "queue.largest_groups"   // List the groups that have the most waiting jobs.
+	OpQueueFailures        = "queue.failures"         // Read the stored failures of a job.
 	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
 	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
 	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.

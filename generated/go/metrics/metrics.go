@@ -506,6 +506,9 @@ type Queue struct {
 	// RecordsEvictedTotal is fitz_queue_records_evicted_total: records that were deleted before their time because of
 	// queue_records_max.
 	RecordsEvictedTotal prometheus.Counter
+	// FailuresDroppedTotal is fitz_queue_failures_dropped_total: failures of jobs that were deleted early or not stored,
+	// because of queue_failure_bytes_max or full storage.
+	FailuresDroppedTotal prometheus.Counter
 	// DeadLettersExpiredTotal is fitz_queue_dead_letters_expired_total: dead letters that were deleted because of their
 	// queue's keep_dead.
 	DeadLettersExpiredTotal prometheus.Counter
@@ -569,6 +572,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		EndingGapsTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_ending_gaps_total", Help: "Endings of jobs that could not be appended to their queue's stream."}),
 		Records:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_records", Help: "Stored records of finished jobs."}),
 		RecordsEvictedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_records_evicted_total", Help: "Records that were deleted before their time because of queue_records_max."}),
+		FailuresDroppedTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_failures_dropped_total", Help: "Failures of jobs that were deleted early or not stored, because of queue_failure_bytes_max or full storage."}),
 		DeadLettersExpiredTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_expired_total", Help: "Dead letters that were deleted because of their queue's keep_dead."}),
 		Keys:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
 		Kept:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),

@@ -368,6 +368,12 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.QueueLargestGroupsRequest{},
 		},
 		{
+			Operation: &QueueFailuresOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.",
+			Reply:     new(wire.QueueFailuresReply),
+			Request:   &wire.QueueFailuresRequest{},
+		},
+		{
 			Operation: &StreamBeginOperation,
 			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt.",
 			Reply:     new(wire.StreamBeginReply),

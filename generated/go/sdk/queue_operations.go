@@ -311,6 +311,12 @@ var QueueSettleOperation = Operation{
 			if item.HasPauseQueue {
 				needs |= wire.CapJobSteering
 			}
+			if item.HasCauses {
+				needs |= wire.CapJobHistory
+			}
+			if item.HasTrace {
+				needs |= wire.CapJobHistory
+			}
 		}
 		return needs
 	},
@@ -318,7 +324,7 @@ var QueueSettleOperation = Operation{
 }
 
 // QueueSettle: end reservations in one queue, each with its outcome. It is safe to resend. The broker may reject it
-// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+// with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 func QueueSettle(ctx context.Context, c Caller, request *wire.QueueSettleRequest) (reply wire.QueueSettleReply, err error) {
 	err = c.Exchange(ctx, &QueueSettleOperation, request.Route, request, &reply)
 	return reply, err
@@ -953,6 +959,26 @@ var QueueLargestGroupsOperation = Operation{
 // queue.unauthorized, queue.full.
 func QueueLargestGroups(ctx context.Context, c Caller, request *wire.QueueLargestGroupsRequest) (reply wire.QueueLargestGroupsReply, err error) {
 	err = c.Exchange(ctx, &QueueLargestGroupsOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueFailuresOperation is what is known of QueueFailures.
+var QueueFailuresOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.failures",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobHistory
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueFailures,
+}
+
+// QueueFailures: read the stored failures of a job. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
+func QueueFailures(ctx context.Context, c Caller, request *wire.QueueFailuresRequest) (reply wire.QueueFailuresReply, err error) {
+	err = c.Exchange(ctx, &QueueFailuresOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -52,6 +52,7 @@ const (
 	AdminPathQueueMessages       = "/v1/queues/messages"       // the messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it
 	AdminPathQueueGroups         = "/v1/queues/groups"         // the groups of a queue that have a blocked message, each with its first message
 	AdminPathQueueJob            = "/v1/queues/job"            // the state, progress and result of one job
+	AdminPathQueueFailures       = "/v1/queues/failures"       // the first failure of a job and its latest four, each with its worker, causes and stack trace
 	AdminPathQueueFinished       = "/v1/queues/finished"       // the records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished
 	AdminPathQueueConfigure      = "/v1/queues/configure"      // changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist
 	AdminPathQueueCancel         = "/v1/queues/cancel"         // removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted
@@ -144,6 +145,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/messages":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "state", "after", "limit", "max_bytes"}},
 	"/v1/queues/groups":         {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/job":            {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "recent"}},
+	"/v1/queues/failures":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/finished":       {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/queues/configure":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms", "group_rate", "group_rate_period_ms", "hold_on_dead", "endings", "group_burst", "group_max_waiting"}},
 	"/v1/queues/cancel":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "ids", "free_slots"}},

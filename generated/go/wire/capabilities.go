@@ -81,10 +81,12 @@ const (
 	// CapJobStates: why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and
 	// limit of waiting jobs.
 	CapJobStates Capabilities = 1 << 41
+	// CapJobHistory: the failures of a job, with their causes and stack traces.
+	CapJobHistory Capabilities = 1 << 42
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders | CapJobStarts | CapJobEndings | CapConsumerWatch | CapKVUpdates | CapNoEcho | CapJobSteering | CapFlows | CapOrderlyClose | CapFlowScope | CapJobStates | CapJobHistory
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -111,6 +113,9 @@ func (c Capabilities) Beyond(format uint64) Capabilities {
 	}
 	if format < 14 {
 		later |= CapJobStates
+	}
+	if format < 14 {
+		later |= CapJobHistory
 	}
 	return c & later
 }
@@ -186,6 +191,8 @@ func capabilityName(bit Capabilities) string {
 		return "flow_scope"
 	case CapJobStates:
 		return "job_states"
+	case CapJobHistory:
+		return "job_history"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -335,6 +342,7 @@ var Permissions = []Permission{
 	{TypeQueueRetryDeadLetter, "queue.retry_dead", "queue", AccessWrite, false},
 	{TypeQueueDropDeadLetter, "queue.drop_dead", "queue", AccessWrite, false},
 	{TypeQueueLargestGroups, "queue.largest_groups", "queue", AccessRead, false},
+	{TypeQueueFailures, "queue.failures", "queue", AccessConsume, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},
@@ -524,6 +532,8 @@ var Actions = []Action{
 		{"queue", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeQueueLargestGroups, []string{"queue.largest_groups"}, []Need{
 		{"queue", AccessRead, "the route", false, false, "", ""}}},
+	{TypeQueueFailures, []string{"queue.failures"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},

@@ -222,6 +222,8 @@ var Messages = []MessageLayout{
 	{Type: TypeQueueDropDeadLetter, Part: Success, ToClient: true, Name: "QueueDropDeadLetterReply", Layout: &layoutQueueDropDeadLetterReply, MinSize: QueueDropDeadLetterReplyMinSize, MaxSize: QueueDropDeadLetterReplyMaxSize, New: newValue[QueueDropDeadLetterReply], NewView: newView[QueueDropDeadLetterReplyView]},
 	{Type: TypeQueueLargestGroups, Part: Ask, ToBroker: true, Name: "QueueLargestGroupsRequest", Layout: &layoutQueueLargestGroupsRequest, MinSize: QueueLargestGroupsRequestMinSize, MaxSize: QueueLargestGroupsRequestMaxSize, New: newValue[QueueLargestGroupsRequest], NewView: newView[QueueLargestGroupsRequestView]},
 	{Type: TypeQueueLargestGroups, Part: Success, ToClient: true, Name: "QueueLargestGroupsReply", Layout: &layoutQueueLargestGroupsReply, MinSize: QueueLargestGroupsReplyMinSize, MaxSize: QueueLargestGroupsReplyMaxSize, New: newValue[QueueLargestGroupsReply], NewView: newView[QueueLargestGroupsReplyView]},
+	{Type: TypeQueueFailures, Part: Ask, ToBroker: true, Name: "QueueFailuresRequest", Layout: &layoutQueueFailuresRequest, MinSize: QueueFailuresRequestMinSize, MaxSize: QueueFailuresRequestMaxSize, New: newValue[QueueFailuresRequest], NewView: newView[QueueFailuresRequestView]},
+	{Type: TypeQueueFailures, Part: Success, ToClient: true, Name: "QueueFailuresReply", Layout: &layoutQueueFailuresReply, MinSize: QueueFailuresReplyMinSize, MaxSize: QueueFailuresReplyMaxSize, New: newValue[QueueFailuresReply], NewView: newView[QueueFailuresReplyView]},
 	{Type: TypeQueueNotify, Part: Alone, ToClient: true, Name: "QueueNotify", Layout: &layoutQueueNotify, MinSize: QueueNotifyMinSize, MaxSize: QueueNotifyMaxSize, New: newValue[QueueNotify], NewView: newView[QueueNotifyView]},
 	{Type: TypeQueueRecall, Part: Alone, ToClient: true, Name: "QueueRecall", Layout: &layoutQueueRecall, MinSize: QueueRecallMinSize, MaxSize: QueueRecallMaxSize, New: newValue[QueueRecall], NewView: newView[QueueRecallView]},
 	{Type: TypeStreamBegin, Part: Ask, ToBroker: true, Name: "StreamBeginRequest", Layout: &layoutStreamBeginRequest, MinSize: StreamBeginRequestMinSize, MaxSize: StreamBeginRequestMaxSize, New: newValue[StreamBeginRequest], NewView: newView[StreamBeginRequestView]},
@@ -340,6 +342,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueParent", Layout: &layoutQueueParent, MinSize: QueueParentMinSize, MaxSize: QueueParentMaxSize, New: newValue[QueueParent], NewView: newView[QueueParentView]},
 	{Part: Inner, Name: "QueueJobRecord", Layout: &layoutQueueJobRecord, MinSize: QueueJobRecordMinSize, MaxSize: QueueJobRecordMaxSize, New: newValue[QueueJobRecord], NewView: newView[QueueJobRecordView]},
 	{Part: Inner, Name: "QueueJobWait", Layout: &layoutQueueJobWait, MinSize: QueueJobWaitMinSize, MaxSize: QueueJobWaitMaxSize, New: newValue[QueueJobWait], NewView: newView[QueueJobWaitView]},
+	{Part: Inner, Name: "QueueJobFailure", Layout: &layoutQueueJobFailure, MinSize: QueueJobFailureMinSize, MaxSize: QueueJobFailureMaxSize, New: newValue[QueueJobFailure], NewView: newView[QueueJobFailureView]},
 	{Part: Inner, Name: "QueueStall", Layout: &layoutQueueStall, MinSize: QueueStallMinSize, MaxSize: QueueStallMaxSize, New: newValue[QueueStall], NewView: newView[QueueStallView]},
 	{Part: Inner, Name: "QueueHeldSlot", Layout: &layoutQueueHeldSlot, MinSize: QueueHeldSlotMinSize, MaxSize: QueueHeldSlotMaxSize, New: newValue[QueueHeldSlot], NewView: newView[QueueHeldSlotView]},
 	{Part: Inner, Name: "QueueStoppedGroup", Layout: &layoutQueueStoppedGroup, MinSize: QueueStoppedGroupMinSize, MaxSize: QueueStoppedGroupMaxSize, New: newValue[QueueStoppedGroup], NewView: newView[QueueStoppedGroupView]},
@@ -355,6 +358,7 @@ var Inners = []MessageLayout{
 	{Part: Inner, Name: "QueueSettlementJobControl", Layout: &layoutQueueSettlementJobControl, MinSize: QueueSettlementJobControlMinSize, MaxSize: QueueSettlementJobControlMaxSize, New: newValue[QueueSettlementJobControl], NewView: newView[QueueSettlementJobControlView]},
 	{Part: Inner, Name: "QueueSettlementJobEndings", Layout: &layoutQueueSettlementJobEndings, MinSize: QueueSettlementJobEndingsMinSize, MaxSize: QueueSettlementJobEndingsMaxSize, New: newValue[QueueSettlementJobEndings], NewView: newView[QueueSettlementJobEndingsView]},
 	{Part: Inner, Name: "QueueSettlementJobSteering", Layout: &layoutQueueSettlementJobSteering, MinSize: QueueSettlementJobSteeringMinSize, MaxSize: QueueSettlementJobSteeringMaxSize, New: newValue[QueueSettlementJobSteering], NewView: newView[QueueSettlementJobSteeringView]},
+	{Part: Inner, Name: "QueueSettlementJobHistory", Layout: &layoutQueueSettlementJobHistory, MinSize: QueueSettlementJobHistoryMinSize, MaxSize: QueueSettlementJobHistoryMaxSize, New: newValue[QueueSettlementJobHistory], NewView: newView[QueueSettlementJobHistoryView]},
 	{Part: Inner, Name: "QueueMessageInfoJobSteering", Layout: &layoutQueueMessageInfoJobSteering, MinSize: QueueMessageInfoJobSteeringMinSize, MaxSize: QueueMessageInfoJobSteeringMaxSize, New: newValue[QueueMessageInfoJobSteering], NewView: newView[QueueMessageInfoJobSteeringView]},
 	{Part: Inner, Name: "QueueMessageInfoJobStates", Layout: &layoutQueueMessageInfoJobStates, MinSize: QueueMessageInfoJobStatesMinSize, MaxSize: QueueMessageInfoJobStatesMaxSize, New: newValue[QueueMessageInfoJobStates], NewView: newView[QueueMessageInfoJobStatesView]},
 	{Part: Inner, Name: "QueueStepFlowScope", Layout: &layoutQueueStepFlowScope, MinSize: QueueStepFlowScopeMinSize, MaxSize: QueueStepFlowScopeMaxSize, New: newValue[QueueStepFlowScope], NewView: newView[QueueStepFlowScopeView]},
@@ -463,6 +467,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapOrderlyClose), Name: "orderly_close"},
 	{Number: uint64(CapFlowScope), Name: "flow_scope"},
 	{Number: uint64(CapJobStates), Name: "job_states"},
+	{Number: uint64(CapJobHistory), Name: "job_history"},
 }
 
 // codeNames are the error codes.

@@ -956,6 +956,14 @@ type QueueSettlement struct {
 	// the carrier of a list.
 	PauseQueue    bool
 	HasPauseQueue bool
+	// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators can
+	// read them; at most queue_reason_bytes_max bytes, on the wire only with HasCauses and only in the carrier of a list.
+	Causes    string
+	HasCauses bool
+	// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max bytes,
+	// on the wire only with HasTrace and only in the carrier of a list.
+	Trace    string
+	HasTrace bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -1018,6 +1026,10 @@ type QueueSettlementView struct {
 	HasPause       bool
 	PauseQueue     bool
 	HasPauseQueue  bool
+	Causes         []byte
+	HasCauses      bool
+	Trace          []byte
+	HasTrace       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1050,6 +1062,10 @@ func (v *QueueSettlementView) Owned() QueueSettlement {
 		HasPause:       v.HasPause,
 		PauseQueue:     v.PauseQueue,
 		HasPauseQueue:  v.HasPauseQueue,
+		Causes:         string(v.Causes),
+		HasCauses:      v.HasCauses,
+		Trace:          string(v.Trace),
+		HasTrace:       v.HasTrace,
 	}
 }
 
@@ -1922,6 +1938,100 @@ func (v *QueueJobWaitView) read(r *codec.Reader) {
 	if v.HasNotBefore = r.Bool(&fieldQueueJobWait_NotBefore); v.HasNotBefore {
 		v.NotBefore = r.U64(&fieldQueueJobWait_NotBefore)
 	}
+}
+
+// QueueJobFailure is a part of other values. One failed attempt of a job.
+type QueueJobFailure struct {
+	// When the broker learned of it.
+	FailedAt uint64
+	// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+	Attempt uint32
+	// The worker's service name, or empty; at most service_name_max bytes.
+	Service string
+	// The worker's network address, or empty if that is unknown; at most service_name_max bytes.
+	Address string
+	// The worker's error, or how the attempt was lost; at most queue_reason_bytes_max bytes.
+	Reason string
+	// The errors that the reason wraps or groups, one on each line, or empty; at most queue_reason_bytes_max bytes.
+	Causes string
+	// The stack trace, or empty; at most queue_trace_bytes_max bytes.
+	Trace string
+}
+
+// Sizes of a QueueJobFailure on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueJobFailureMinSize = 32
+	QueueJobFailureMaxSize = 10528
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueJobFailure) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueJobFailure)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueJobFailure) DecodeValue(value []byte) error {
+	var v QueueJobFailureView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueJobFailure) write(w *codec.Writer) {
+	w.U64(m.FailedAt)
+	w.U32(m.Attempt)
+	w.String(&fieldQueueJobFailure_Service, m.Service, bounds.ServiceNameMax)
+	w.String(&fieldQueueJobFailure_Address, m.Address, bounds.ServiceNameMax)
+	w.String(&fieldQueueJobFailure_Reason, m.Reason, bounds.QueueReasonBytesMax)
+	w.String(&fieldQueueJobFailure_Causes, m.Causes, bounds.QueueReasonBytesMax)
+	w.String(&fieldQueueJobFailure_Trace, m.Trace, bounds.QueueTraceBytesMax)
+}
+
+// QueueJobFailureView is a QueueJobFailure whose text, bytes and lists alias the value that it was read from.
+type QueueJobFailureView struct {
+	FailedAt uint64
+	Attempt  uint32
+	Service  []byte
+	Address  []byte
+	Reason   []byte
+	Causes   []byte
+	Trace    []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueJobFailureView) DecodeValue(value []byte) error {
+	*v = QueueJobFailureView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueJobFailure)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueJobFailureView) Owned() QueueJobFailure {
+	return QueueJobFailure{
+		FailedAt: v.FailedAt,
+		Attempt:  v.Attempt,
+		Service:  string(v.Service),
+		Address:  string(v.Address),
+		Reason:   string(v.Reason),
+		Causes:   string(v.Causes),
+		Trace:    string(v.Trace),
+	}
+}
+
+func (v *QueueJobFailureView) read(r *codec.Reader) {
+	v.FailedAt = r.U64(&fieldQueueJobFailure_FailedAt)
+	v.Attempt = r.U32(&fieldQueueJobFailure_Attempt)
+	v.Service = r.String(&fieldQueueJobFailure_Service, bounds.ServiceNameMax)
+	v.Address = r.String(&fieldQueueJobFailure_Address, bounds.ServiceNameMax)
+	v.Reason = r.String(&fieldQueueJobFailure_Reason, bounds.QueueReasonBytesMax)
+	v.Causes = r.String(&fieldQueueJobFailure_Causes, bounds.QueueReasonBytesMax)
+	v.Trace = r.String(&fieldQueueJobFailure_Trace, bounds.QueueTraceBytesMax)
 }
 
 // QueueStall is a part of other values. Jobs that have waited for queue_stall_ms or longer, and why.
@@ -3322,6 +3432,95 @@ func (v *QueueSettlementJobSteeringView) read(r *codec.Reader) {
 	}
 	if v.HasPauseQueue = r.Bool(&fieldQueueSettlementJobSteering_PauseQueue); v.HasPauseQueue {
 		v.PauseQueue = r.Bool(&fieldQueueSettlementJobSteering_PauseQueue)
+	}
+}
+
+// QueueSettlementJobHistory is a part of other values. The fields of one settlement that need job_history.
+type QueueSettlementJobHistory struct {
+	// The item, from 0.
+	Index uint32
+	// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators can
+	// read them; at most queue_reason_bytes_max bytes, on the wire only with HasCauses.
+	Causes    string
+	HasCauses bool
+	// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max bytes,
+	// on the wire only with HasTrace.
+	Trace    string
+	HasTrace bool
+}
+
+// Sizes of a QueueSettlementJobHistory on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettlementJobHistoryMinSize = 6
+	QueueSettlementJobHistoryMaxSize = 9230
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettlementJobHistory) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettlementJobHistory)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettlementJobHistory) DecodeValue(value []byte) error {
+	var v QueueSettlementJobHistoryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettlementJobHistory) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasCauses)
+	if m.HasCauses {
+		w.String(&fieldQueueSettlementJobHistory_Causes, m.Causes, bounds.QueueReasonBytesMax)
+	}
+	w.Bool(m.HasTrace)
+	if m.HasTrace {
+		w.String(&fieldQueueSettlementJobHistory_Trace, m.Trace, bounds.QueueTraceBytesMax)
+	}
+}
+
+// QueueSettlementJobHistoryView is a QueueSettlementJobHistory whose text, bytes and lists alias the value that it was
+// read from.
+type QueueSettlementJobHistoryView struct {
+	Index     uint32
+	Causes    []byte
+	HasCauses bool
+	Trace     []byte
+	HasTrace  bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettlementJobHistoryView) DecodeValue(value []byte) error {
+	*v = QueueSettlementJobHistoryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettlementJobHistory)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettlementJobHistoryView) Owned() QueueSettlementJobHistory {
+	return QueueSettlementJobHistory{
+		Index:     v.Index,
+		Causes:    string(v.Causes),
+		HasCauses: v.HasCauses,
+		Trace:     string(v.Trace),
+		HasTrace:  v.HasTrace,
+	}
+}
+
+func (v *QueueSettlementJobHistoryView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueSettlementJobHistory_Index)
+	if v.HasCauses = r.Bool(&fieldQueueSettlementJobHistory_Causes); v.HasCauses {
+		v.Causes = r.String(&fieldQueueSettlementJobHistory_Causes, bounds.QueueReasonBytesMax)
+	}
+	if v.HasTrace = r.Bool(&fieldQueueSettlementJobHistory_Trace); v.HasTrace {
+		v.Trace = r.String(&fieldQueueSettlementJobHistory_Trace, bounds.QueueTraceBytesMax)
 	}
 }
 
@@ -5878,7 +6077,7 @@ func (v *QueueKeepReplyView) read(r *codec.Reader) {
 // QueueSettleRequest asks for queue.settle (message 213). End reservations in one queue, each with its outcome. It is
 // safe to resend.
 //
-// Rules.
+// Rules.
 type QueueSettleRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -5917,31 +6116,38 @@ func (m *QueueSettleRequest) write(w *codec.Writer) {
 	carrierSettlementsJobControl := countQueueSettlementJobControl(m.Settlements)
 	carrierSettlementsJobEndings := countQueueSettlementJobEndings(m.Settlements)
 	carrierSettlementsJobSteering := countQueueSettlementJobSteering(m.Settlements)
+	carrierSettlementsJobHistory := countQueueSettlementJobHistory(m.Settlements)
 	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
-	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 {
+	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
 		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
 	}
-	if carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 {
+	if carrierSettlementsJobControl != 0 || carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
 		w.Bool(carrierSettlementsJobControl != 0)
 	}
 	if carrierSettlementsJobControl != 0 {
 		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobControl)
 	}
-	if carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 {
+	if carrierSettlementsJobEndings != 0 || carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
 		w.Bool(carrierSettlementsJobEndings != 0)
 	}
 	if carrierSettlementsJobEndings != 0 {
 		writeQueueSettlementJobEndingsList(w, &fieldQueueSettleRequest_SettlementsJobEndings, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobEndings)
 	}
-	if carrierSettlementsJobSteering != 0 {
+	if carrierSettlementsJobSteering != 0 || carrierSettlementsJobHistory != 0 {
 		w.Bool(carrierSettlementsJobSteering != 0)
 	}
 	if carrierSettlementsJobSteering != 0 {
 		writeQueueSettlementJobSteeringList(w, &fieldQueueSettleRequest_SettlementsJobSteering, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobSteering)
+	}
+	if carrierSettlementsJobHistory != 0 {
+		w.Bool(carrierSettlementsJobHistory != 0)
+	}
+	if carrierSettlementsJobHistory != 0 {
+		writeQueueSettlementJobHistoryList(w, &fieldQueueSettleRequest_SettlementsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobHistory)
 	}
 }
 
@@ -6002,11 +6208,18 @@ func (v *QueueSettleRequestView) read(r *codec.Reader) {
 		v.Settlements.laterJobSteering = carrier.list
 		r.Carrier(&fieldQueueSettleRequest_SettlementsJobSteering, start, v.Settlements.fitsJobSteering())
 	}
+	if r.More() && r.Bool(&fieldQueueSettleRequest_SettlementsJobHistory) {
+		start := r.Offset()
+		var carrier QueueSettlementJobHistoryList
+		carrier.read(r, &fieldQueueSettleRequest_SettlementsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Settlements.laterJobHistory = carrier.list
+		r.Carrier(&fieldQueueSettleRequest_SettlementsJobHistory, start, v.Settlements.fitsJobHistory())
+	}
 }
 
 // QueueSettleReply is the success of queue.settle (message 213).
 //
-// Rules.
+// Rules.
 type QueueSettleReply struct {
 	// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
 	// queue_batch_max items.
@@ -11317,6 +11530,134 @@ func (v *QueueLargestGroupsReplyView) read(r *codec.Reader) {
 	v.Truncated = r.Bool(&fieldQueueLargestGroupsReply_Truncated)
 }
 
+// QueueFailuresRequest asks for queue.failures (message 265). Read the stored failures of a job.
+//
+// Rules: Q-201.
+type QueueFailuresRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the job.
+	MessageID uint64
+}
+
+// Sizes of a QueueFailuresRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueFailuresRequestMinSize = 12
+	QueueFailuresRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueFailuresRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueFailuresRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueFailuresRequest) DecodeValue(value []byte) error {
+	var v QueueFailuresRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueFailuresRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueFailuresRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueFailuresRequestView is a QueueFailuresRequest whose text, bytes and lists alias the value that it was read from.
+type QueueFailuresRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueFailuresRequestView) DecodeValue(value []byte) error {
+	*v = QueueFailuresRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueFailuresRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueFailuresRequestView) Owned() QueueFailuresRequest {
+	return QueueFailuresRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueFailuresRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueFailuresRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueFailuresRequest_MessageID)
+}
+
+// QueueFailuresReply is the success of queue.failures (message 265).
+//
+// Rules: Q-201.
+type QueueFailuresReply struct {
+	// The failures; at most queue_failures_max items, at most reply_value_max bytes.
+	Failures []QueueJobFailure
+}
+
+// Sizes of a QueueFailuresReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueFailuresReplyMinSize = 5
+	QueueFailuresReplyMaxSize = 52645
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueFailuresReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueFailuresReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueFailuresReply) DecodeValue(value []byte) error {
+	var v QueueFailuresReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueFailuresReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	writeQueueJobFailureList(w, &fieldQueueFailuresReply_Failures, codec.ListShape{Most: bounds.QueueFailuresMax, MostBytes: bounds.ReplyValueMax}, m.Failures)
+}
+
+// QueueFailuresReplyView is a QueueFailuresReply whose text, bytes and lists alias the value that it was read from.
+type QueueFailuresReplyView struct {
+	Failures QueueJobFailureList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueFailuresReplyView) DecodeValue(value []byte) error {
+	*v = QueueFailuresReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueFailuresReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueFailuresReplyView) Owned() QueueFailuresReply {
+	return QueueFailuresReply{
+		Failures: v.Failures.Owned(),
+	}
+}
+
+func (v *QueueFailuresReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueFailuresReply, uint64(r.U8(&statusQueueFailuresReply)), statusSuccess)
+	v.Failures.read(r, &fieldQueueFailuresReply_Failures, codec.ListShape{Most: bounds.QueueFailuresMax, MostBytes: bounds.ReplyValueMax})
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -11525,12 +11866,15 @@ type QueueStoredJob struct {
 	// with HasSupersedesOlder.
 	SupersedesOlder    bool
 	HasSupersedesOlder bool
+	// A count of its stored failures, from which their rows follow; on the wire only with HasFailures.
+	Failures    uint32
+	HasFailures bool
 }
 
 // Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredJobMinSize = 0
-	QueueStoredJobMaxSize = 4136
+	QueueStoredJobMaxSize = 4141
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11551,53 +11895,59 @@ func (m *QueueStoredJob) DecodeValue(value []byte) error {
 }
 
 func (m *QueueStoredJob) write(w *codec.Writer) {
-	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasPlaceAt)
 	}
 	if m.HasPlaceAt {
 		w.U64(m.PlaceAt)
 	}
-	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasPlaceID)
 	}
 	if m.HasPlaceID {
 		w.U64(m.PlaceID)
 	}
-	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasFromSchedule)
 	}
 	if m.HasFromSchedule {
 		w.U64(m.FromSchedule)
 	}
-	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasReplaced)
 	}
 	if m.HasReplaced {
 		w.Bool(m.Replaced)
 	}
-	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasChosenTime)
 	}
 	if m.HasChosenTime {
 		w.Bool(m.ChosenTime)
 	}
-	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasCompletedGroup || m.HasSupersedesOlder {
+	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasCompletedGroup)
 	}
 	if m.HasCompletedGroup {
 		w.String(&fieldQueueStoredJob_CompletedGroup, m.CompletedGroup, bounds.QueueGroupBytesMax)
 	}
-	if m.HasSupersedesOlder {
+	if m.HasSupersedesOlder || m.HasFailures {
 		w.Bool(m.HasSupersedesOlder)
 	}
 	if m.HasSupersedesOlder {
 		w.Bool(m.SupersedesOlder)
+	}
+	if m.HasFailures {
+		w.Bool(m.HasFailures)
+	}
+	if m.HasFailures {
+		w.U32(m.Failures)
 	}
 }
 
@@ -11619,6 +11969,8 @@ type QueueStoredJobView struct {
 	HasCompletedGroup  bool
 	SupersedesOlder    bool
 	HasSupersedesOlder bool
+	Failures           uint32
+	HasFailures        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11649,6 +12001,8 @@ func (v *QueueStoredJobView) Owned() QueueStoredJob {
 		HasCompletedGroup:  v.HasCompletedGroup,
 		SupersedesOlder:    v.SupersedesOlder,
 		HasSupersedesOlder: v.HasSupersedesOlder,
+		Failures:           v.Failures,
+		HasFailures:        v.HasFailures,
 	}
 }
 
@@ -11701,6 +12055,12 @@ func (v *QueueStoredJobView) read(r *codec.Reader) {
 	if v.HasSupersedesOlder {
 		v.SupersedesOlder = r.Bool(&fieldQueueStoredJob_SupersedesOlder)
 	}
+	if r.More() {
+		v.HasFailures = r.Bool(&fieldQueueStoredJob_Failures)
+	}
+	if v.HasFailures {
+		v.Failures = r.U32(&fieldQueueStoredJob_Failures)
+	}
 }
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
@@ -11728,6 +12088,9 @@ func (m *QueueStoredJob) Needs() (needs Capabilities) {
 	}
 	if m.HasSupersedesOlder {
 		needs |= CapJobStates
+	}
+	if m.HasFailures {
+		needs |= CapJobHistory
 	}
 	return needs
 }
@@ -12498,6 +12861,7 @@ type QueueSettlementList struct {
 	laterJobControl  codec.List
 	laterJobEndings  codec.List
 	laterJobSteering codec.List
+	laterJobHistory  codec.List
 }
 
 // Len returns the number of elements.
@@ -12512,6 +12876,7 @@ func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 		laterJobControl := l.laterJobControl.Elements()
 		laterJobEndings := l.laterJobEndings.Elements()
 		laterJobSteering := l.laterJobSteering.Elements()
+		laterJobHistory := l.laterJobHistory.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueSettlementView
 			item.read(&r)
@@ -12523,6 +12888,9 @@ func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 			}
 			if laterJobSteering.AtIndex(index) {
 				item.mergeJobSteering(&laterJobSteering)
+			}
+			if laterJobHistory.AtIndex(index) {
+				item.mergeJobHistory(&laterJobHistory)
 			}
 			if !yield(item) {
 				return
@@ -12710,6 +13078,60 @@ func (l *QueueSettlementList) fitsJobSteering() bool {
 		}
 	}
 	return !laterJobSteering.More()
+}
+
+// countQueueSettlementJobHistory returns the number of items that have any of the carrier's fields.
+func countQueueSettlementJobHistory(items []QueueSettlement) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasCauses || from.HasTrace
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueSettlementJobHistoryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := QueueSettlementJobHistory{Index: uint32(i)}
+		from := &items[i]
+		element.Causes, element.HasCauses = from.Causes, from.HasCauses
+		element.Trace, element.HasTrace = from.Trace, from.HasTrace
+		if element.HasCauses || element.HasTrace {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeJobHistory reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueSettlementView) mergeJobHistory(r *codec.Reader) bool {
+	var item QueueSettlementJobHistoryView
+	item.read(r)
+	v.Causes, v.HasCauses = item.Causes, item.HasCauses
+	v.Trace, v.HasTrace = item.Trace, item.HasTrace
+	return true
+}
+
+// fitsJobHistory reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueSettlementList) fitsJobHistory() bool {
+	r, walk := l.list.Walk()
+	laterJobHistory := l.laterJobHistory.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueSettlementView
+		item.read(&r)
+		if laterJobHistory.AtIndex(index) && !item.mergeJobHistory(&laterJobHistory) {
+			return false
+		}
+	}
+	return !laterJobHistory.More()
 }
 
 func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
@@ -13061,6 +13483,63 @@ func (l *QueueJobWaitList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 }
 
 func writeQueueJobWaitList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueJobWait) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueJobFailureList is a list inside a received value. It was checked when it was read.
+type QueueJobFailureList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueJobFailureList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueJobFailureList) All() iter.Seq[QueueJobFailureView] {
+	return func(yield func(QueueJobFailureView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueJobFailureView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueJobFailureList) Owned() []QueueJobFailure {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueJobFailure, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueJobFailureList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueJobFailureMinSize, shape)
+	for walk.Next(r) {
+		var item QueueJobFailureView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueJobFailureList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueJobFailure) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return
@@ -13716,6 +14195,51 @@ func (l *QueueSettlementJobSteeringList) read(r *codec.Reader, f *codec.Field, s
 	walk := r.List(f, QueueSettlementJobSteeringMinSize, shape)
 	for walk.Next(r) {
 		var item QueueSettlementJobSteeringView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// QueueSettlementJobHistoryList is a list inside a received value. It was checked when it was read.
+type QueueSettlementJobHistoryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueSettlementJobHistoryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueSettlementJobHistoryList) All() iter.Seq[QueueSettlementJobHistoryView] {
+	return func(yield func(QueueSettlementJobHistoryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueSettlementJobHistoryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueSettlementJobHistoryList) Owned() []QueueSettlementJobHistory {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueSettlementJobHistory, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueSettlementJobHistoryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueSettlementJobHistoryMinSize, shape)
+	for walk.Next(r) {
+		var item QueueSettlementJobHistoryView
 		item.read(r)
 	}
 	l.list = walk.End(r)

@@ -149,6 +149,18 @@ var (
 	fieldQueueJobWait_NotBefore = codec.Field{Name: "queue.job_wait.not_before"}
 )
 
+// Fields of QueueJobFailure as errors name them.
+var (
+	valueQueueJobFailure          = codec.Field{Name: "queue.job_failure"}
+	fieldQueueJobFailure_FailedAt = codec.Field{Name: "queue.job_failure.failed_at"}
+	fieldQueueJobFailure_Attempt  = codec.Field{Name: "queue.job_failure.attempt"}
+	fieldQueueJobFailure_Service  = codec.Field{Name: "queue.job_failure.service", Bound: "service_name_max"}
+	fieldQueueJobFailure_Address  = codec.Field{Name: "queue.job_failure.address", Bound: "service_name_max"}
+	fieldQueueJobFailure_Reason   = codec.Field{Name: "queue.job_failure.reason", Bound: "queue_reason_bytes_max"}
+	fieldQueueJobFailure_Causes   = codec.Field{Name: "queue.job_failure.causes", Bound: "queue_reason_bytes_max"}
+	fieldQueueJobFailure_Trace    = codec.Field{Name: "queue.job_failure.trace", Bound: "queue_trace_bytes_max"}
+)
+
 // Fields of QueueStall as errors name them.
 var (
 	valueQueueStall        = codec.Field{Name: "queue.stall"}
@@ -284,6 +296,14 @@ var (
 	fieldQueueSettlementJobSteering_Index      = codec.Field{Name: "queue.settlement_job_steering.index"}
 	fieldQueueSettlementJobSteering_Pause      = codec.Field{Name: "queue.settlement_job_steering.pause", Bound: "queue_worker_pause_ms_max"}
 	fieldQueueSettlementJobSteering_PauseQueue = codec.Field{Name: "queue.settlement_job_steering.pause_queue"}
+)
+
+// Fields of QueueSettlementJobHistory as errors name them.
+var (
+	valueQueueSettlementJobHistory        = codec.Field{Name: "queue.settlement_job_history"}
+	fieldQueueSettlementJobHistory_Index  = codec.Field{Name: "queue.settlement_job_history.index"}
+	fieldQueueSettlementJobHistory_Causes = codec.Field{Name: "queue.settlement_job_history.causes", Bound: "queue_reason_bytes_max"}
+	fieldQueueSettlementJobHistory_Trace  = codec.Field{Name: "queue.settlement_job_history.trace", Bound: "queue_trace_bytes_max"}
 )
 
 // Fields of QueueMessageInfoJobSteering as errors name them.
@@ -539,7 +559,7 @@ var (
 	fieldQueueKeepReply_Granted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
 )
 
-const rulesQueueSettleRequest = "Q-17, Q-47, Q-48, Q-62, Q-108"
+const rulesQueueSettleRequest = "Q-17, Q-47, Q-48, Q-62, Q-108, Q-200"
 
 // Fields of QueueSettleRequest as errors name them.
 var (
@@ -550,9 +570,10 @@ var (
 	fieldQueueSettleRequest_SettlementsJobControl  = codec.Field{Name: "queue.settle.settlements_job_control", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_SettlementsJobEndings  = codec.Field{Name: "queue.settle.settlements_job_endings", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 	fieldQueueSettleRequest_SettlementsJobSteering = codec.Field{Name: "queue.settle.settlements_job_steering", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_SettlementsJobHistory  = codec.Field{Name: "queue.settle.settlements_job_history", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 )
 
-const rulesQueueSettleReply = "Q-17, Q-47, Q-48, Q-62, Q-108"
+const rulesQueueSettleReply = "Q-17, Q-47, Q-48, Q-62, Q-108, Q-200"
 
 // Fields of QueueSettleReply as errors name them.
 var (
@@ -1187,6 +1208,24 @@ var (
 	fieldQueueLargestGroupsReply_Truncated = codec.Field{Name: "queue.largest_groups.reply.truncated", Clause: rulesQueueLargestGroupsReply}
 )
 
+const rulesQueueFailuresRequest = "Q-201"
+
+// Fields of QueueFailuresRequest as errors name them.
+var (
+	valueQueueFailuresRequest           = codec.Field{Name: "queue.failures", Clause: rulesQueueFailuresRequest}
+	fieldQueueFailuresRequest_Route     = codec.Field{Name: "queue.failures.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueFailuresRequest}
+	fieldQueueFailuresRequest_MessageID = codec.Field{Name: "queue.failures.message_id", Clause: rulesQueueFailuresRequest}
+)
+
+const rulesQueueFailuresReply = "Q-201"
+
+// Fields of QueueFailuresReply as errors name them.
+var (
+	valueQueueFailuresReply          = codec.Field{Name: "queue.failures.reply", Clause: rulesQueueFailuresReply}
+	statusQueueFailuresReply         = codec.Field{Name: "queue.failures.reply.status", Clause: rulesQueueFailuresReply}
+	fieldQueueFailuresReply_Failures = codec.Field{Name: "queue.failures.reply.failures", Bound: "queue_failures_max", BytesBound: "reply_value_max", Clause: rulesQueueFailuresReply}
+)
+
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.
@@ -1219,6 +1258,7 @@ var (
 	fieldQueueStoredJob_Superseded      = codec.Field{Name: "queue.stored_job.superseded"}
 	fieldQueueStoredJob_CompletedGroup  = codec.Field{Name: "queue.stored_job.completed_group", Bound: "queue_group_bytes_max"}
 	fieldQueueStoredJob_SupersedesOlder = codec.Field{Name: "queue.stored_job.supersedes_older"}
+	fieldQueueStoredJob_Failures        = codec.Field{Name: "queue.stored_job.failures"}
 )
 
 // Fields of QueueStoredRecord as errors name them.

@@ -675,6 +675,61 @@ var layoutQueueJobWait = codec.Layout{
 	},
 }
 
+var layoutQueueJobFailure = codec.Layout{
+	Name:  "queue.job_failure",
+	Doc:   "One failed attempt of a job.",
+	Value: &valueQueueJobFailure,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "failed_at",
+			Field: &fieldQueueJobFailure_FailedAt,
+			Type:  codec.TypeU64,
+			Doc:   "When the broker learned of it.",
+		},
+		{
+			Name:  "attempt",
+			Field: &fieldQueueJobFailure_Attempt,
+			Type:  codec.TypeU32,
+			Doc:   "The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.",
+		},
+		{
+			Name:     "service",
+			Field:    &fieldQueueJobFailure_Service,
+			Type:     codec.TypeString,
+			Doc:      "The worker's service name, or empty.",
+			MaxBytes: bounds.ServiceNameMax,
+		},
+		{
+			Name:     "address",
+			Field:    &fieldQueueJobFailure_Address,
+			Type:     codec.TypeString,
+			Doc:      "The worker's network address, or empty if that is unknown.",
+			MaxBytes: bounds.ServiceNameMax,
+		},
+		{
+			Name:     "reason",
+			Field:    &fieldQueueJobFailure_Reason,
+			Type:     codec.TypeString,
+			Doc:      "The worker's error, or how the attempt was lost.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+		},
+		{
+			Name:     "causes",
+			Field:    &fieldQueueJobFailure_Causes,
+			Type:     codec.TypeString,
+			Doc:      "The errors that the reason wraps or groups, one on each line, or empty.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+		},
+		{
+			Name:     "trace",
+			Field:    &fieldQueueJobFailure_Trace,
+			Type:     codec.TypeString,
+			Doc:      "The stack trace, or empty.",
+			MaxBytes: bounds.QueueTraceBytesMax,
+		},
+	},
+}
+
 var layoutQueueStall = codec.Layout{
 	Name:  "queue.stall",
 	Doc:   "Jobs that have waited for queue_stall_ms or longer, and why.",
@@ -1239,6 +1294,36 @@ var layoutQueueSettlementJobSteering = codec.Layout{
 			Field:    &fieldQueueSettlementJobSteering_PauseQueue,
 			Type:     codec.TypeBool,
 			Doc:      "The pause applies to the whole queue, even if the job has a group.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueSettlementJobHistory = codec.Layout{
+	Name:  "queue.settlement_job_history",
+	Doc:   "The fields of one settlement that need job_history.",
+	Value: &valueQueueSettlementJobHistory,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueSettlementJobHistory_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "causes",
+			Field:    &fieldQueueSettlementJobHistory_Causes,
+			Type:     codec.TypeString,
+			Doc:      "For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators can read them.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "trace",
+			Field:    &fieldQueueSettlementJobHistory_Trace,
+			Type:     codec.TypeString,
+			Doc:      "For retry and reject. The stack trace. Only consumers and operators can read it.",
+			MaxBytes: bounds.QueueTraceBytesMax,
 			Presence: codec.Flagged,
 		},
 	},
@@ -2284,6 +2369,17 @@ var layoutQueueSettleRequest = codec.Layout{
 			Doc:      "The later fields of settlements, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
 			Elem:     &codec.LayoutField{Name: "settlements_job_steering", Field: &fieldQueueSettleRequest_SettlementsJobSteering, Type: codec.TypePart, Doc: "The later fields of settlements, for each item that has any, by rising index.", Part: &layoutQueueSettlementJobSteering},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
+		{
+			Name:     "settlements_job_history",
+			Field:    &fieldQueueSettleRequest_SettlementsJobHistory,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of settlements, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "settlements_job_history", Field: &fieldQueueSettleRequest_SettlementsJobHistory, Type: codec.TypePart, Doc: "The later fields of settlements, for each item that has any, by rising index.", Part: &layoutQueueSettlementJobHistory},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  1,
@@ -4321,6 +4417,51 @@ var layoutQueueLargestGroupsReply = codec.Layout{
 			Field: &fieldQueueLargestGroupsReply_Truncated,
 			Type:  codec.TypeBool,
 			Doc:   "Whether more groups have a waiting job.",
+		},
+	},
+}
+
+var layoutQueueFailuresRequest = codec.Layout{
+	Name:  "queue.failures",
+	Doc:   "Read the stored failures of a job.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueFailuresRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueFailuresRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueFailuresRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job.",
+		},
+	},
+}
+
+var layoutQueueFailuresReply = codec.Layout{
+	Name:  "queue.failures.reply",
+	Doc:   "Read the stored failures of a job.",
+	Value: &valueQueueFailuresReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueFailuresReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "failures",
+			Field: &fieldQueueFailuresReply_Failures,
+			Type:  codec.TypeList,
+			Doc:   "The failures.",
+			List:  codec.ListShape{Most: bounds.QueueFailuresMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "failures", Field: &fieldQueueFailuresReply_Failures, Type: codec.TypePart, Doc: "The failures.", Part: &layoutQueueJobFailure},
 		},
 	},
 }

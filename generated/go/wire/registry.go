@@ -90,6 +90,7 @@ const (
 	TypeQueueRetryDeadLetter MessageType = 262
 	TypeQueueDropDeadLetter  MessageType = 263
 	TypeQueueLargestGroups   MessageType = 264
+	TypeQueueFailures        MessageType = 265
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -361,128 +362,130 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[77], true
 	case TypeQueueLargestGroups:
 		return messageTable[78], true
-	case TypeRPCSubscribeWorker:
+	case TypeQueueFailures:
 		return messageTable[79], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeRPCSubscribeWorker:
 		return messageTable[80], true
-	case TypeRPCCall:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[81], true
-	case TypeRPCResponse:
+	case TypeRPCCall:
 		return messageTable[82], true
-	case TypeRPCCancel:
+	case TypeRPCResponse:
 		return messageTable[83], true
-	case TypeRPCLifecycle:
+	case TypeRPCCancel:
 		return messageTable[84], true
-	case TypeLeaseAcquire:
+	case TypeRPCLifecycle:
 		return messageTable[85], true
-	case TypeLeaseRenew:
+	case TypeLeaseAcquire:
 		return messageTable[86], true
-	case TypeLeaseRelease:
+	case TypeLeaseRenew:
 		return messageTable[87], true
-	case TypeLeaseQuery:
+	case TypeLeaseRelease:
 		return messageTable[88], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseQuery:
 		return messageTable[89], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseSubscribe:
 		return messageTable[90], true
-	case TypeLeaseNotify:
+	case TypeLeaseUnsubscribe:
 		return messageTable[91], true
-	case TypeLeaseList:
+	case TypeLeaseNotify:
 		return messageTable[92], true
-	case TypeLeaseChanged:
+	case TypeLeaseList:
 		return messageTable[93], true
-	case TypeNoticePublish:
+	case TypeLeaseChanged:
 		return messageTable[94], true
-	case TypeNoticeSubscribe:
+	case TypeNoticePublish:
 		return messageTable[95], true
-	case TypeNoticeUnsubscribe:
+	case TypeNoticeSubscribe:
 		return messageTable[96], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeNoticeUnsubscribe:
 		return messageTable[97], true
-	case TypeNoticeNotify:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[98], true
-	case TypeNoticeLost:
+	case TypeNoticeNotify:
 		return messageTable[99], true
-	case TypeStreamBegin:
+	case TypeNoticeLost:
 		return messageTable[100], true
-	case TypeStreamAppend:
+	case TypeStreamBegin:
 		return messageTable[101], true
-	case TypeStreamCommit:
+	case TypeStreamAppend:
 		return messageTable[102], true
-	case TypeStreamRollback:
+	case TypeStreamCommit:
 		return messageTable[103], true
-	case TypeStreamRead:
+	case TypeStreamRollback:
 		return messageTable[104], true
-	case TypeStreamLast:
+	case TypeStreamRead:
 		return messageTable[105], true
-	case TypeStreamGetMetadata:
+	case TypeStreamLast:
 		return messageTable[106], true
-	case TypeStreamSubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[107], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamSubscribe:
 		return messageTable[108], true
-	case TypeStreamNotify:
+	case TypeStreamUnsubscribe:
 		return messageTable[109], true
-	case TypeStreamAppendBatch:
+	case TypeStreamNotify:
 		return messageTable[110], true
-	case TypeStreamFetch:
+	case TypeStreamAppendBatch:
 		return messageTable[111], true
-	case TypeStreamDelete:
+	case TypeStreamFetch:
 		return messageTable[112], true
-	case TypeStreamBeginWait:
+	case TypeStreamDelete:
 		return messageTable[113], true
-	case TypeStreamLocate:
+	case TypeStreamBeginWait:
 		return messageTable[114], true
-	case TypeStreamCreateConsumer:
+	case TypeStreamLocate:
 		return messageTable[115], true
-	case TypeStreamUpdateConsumer:
+	case TypeStreamCreateConsumer:
 		return messageTable[116], true
-	case TypeStreamSeekConsumer:
+	case TypeStreamUpdateConsumer:
 		return messageTable[117], true
-	case TypeStreamDeleteConsumer:
+	case TypeStreamSeekConsumer:
 		return messageTable[118], true
-	case TypeStreamConsumerInfo:
+	case TypeStreamDeleteConsumer:
 		return messageTable[119], true
-	case TypeStreamSetRetention:
+	case TypeStreamConsumerInfo:
 		return messageTable[120], true
-	case TypeStreamWatchConsumer:
+	case TypeStreamSetRetention:
 		return messageTable[121], true
-	case TypeScheduleCreate:
+	case TypeStreamWatchConsumer:
 		return messageTable[122], true
-	case TypeScheduleCancel:
+	case TypeScheduleCreate:
 		return messageTable[123], true
-	case TypeScheduleList:
+	case TypeScheduleCancel:
 		return messageTable[124], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleList:
 		return messageTable[125], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleSubscribe:
 		return messageTable[126], true
-	case TypeScheduleNotify:
+	case TypeScheduleUnsubscribe:
 		return messageTable[127], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleNotify:
 		return messageTable[128], true
-	case TypeScheduleListV2:
+	case TypeScheduleCreateBatch:
 		return messageTable[129], true
-	case TypeScheduleDefine:
+	case TypeScheduleListV2:
 		return messageTable[130], true
-	case TypeScheduleDescribe:
+	case TypeScheduleDefine:
 		return messageTable[131], true
-	case TypeScheduleDue:
+	case TypeScheduleDescribe:
 		return messageTable[132], true
-	case TypeCommitApply:
+	case TypeScheduleDue:
 		return messageTable[133], true
-	case TypeCommitSync:
+	case TypeCommitApply:
 		return messageTable[134], true
-	case TypeAttachmentCreate:
+	case TypeCommitSync:
 		return messageTable[135], true
-	case TypeAttachmentWrite:
+	case TypeAttachmentCreate:
 		return messageTable[136], true
-	case TypeAttachmentRead:
+	case TypeAttachmentWrite:
 		return messageTable[137], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentRead:
 		return messageTable[138], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentDrop:
 		return messageTable[139], true
+	case TypeAttachmentTicket:
+		return messageTable[140], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -630,6 +633,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeQueueRetryDeadLetter, Name: "queue.retry_dead_letter", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeQueueDropDeadLetter, Name: "queue.drop_dead_letter", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeQueueLargestGroups, Name: "queue.largest_groups", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
+	{Type: TypeQueueFailures, Name: "queue.failures", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobHistory, Form: "coded"},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},

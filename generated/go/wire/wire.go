@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0xfbfca2449c80b711
+	SpecFingerprint uint64 = 0x1fb63eb27ea7b18d
 	HelloVersion           = 1
 )
 

@@ -508,6 +508,10 @@ func FuzzQueueJobWait(f *testing.F) {
 	fuzzValue(f, &layoutQueueJobWait, newValue[QueueJobWait], newView[QueueJobWaitView], "000000056361757365010000000000000005010000000000000005")
 }
 
+func FuzzQueueJobFailure(f *testing.F) {
+	fuzzValue(f, &layoutQueueJobFailure, newValue[QueueJobFailure], newView[QueueJobFailureView], "0000000000000005000000050000000773657276696365000000076164647265737300000006726561736f6e00000006636175736573000000057472616365")
+}
+
 func FuzzQueueStall(f *testing.F) {
 	fuzzValue(f, &layoutQueueStall, newValue[QueueStall], newView[QueueStallView], "0000000000000027100000000000000005000000036b6579")
 }
@@ -566,6 +570,10 @@ func FuzzQueueSettlementJobEndings(f *testing.F) {
 
 func FuzzQueueSettlementJobSteering(f *testing.F) {
 	fuzzValue(f, &layoutQueueSettlementJobSteering, newValue[QueueSettlementJobSteering], newView[QueueSettlementJobSteeringView], "000000000100000000000027100101")
+}
+
+func FuzzQueueSettlementJobHistory(f *testing.F) {
+	fuzzValue(f, &layoutQueueSettlementJobHistory, newValue[QueueSettlementJobHistory], newView[QueueSettlementJobHistoryView], "00000000010000000663617573657301000000057472616365")
 }
 
 func FuzzQueueMessageInfoJobSteering(f *testing.F) {
@@ -661,7 +669,7 @@ func FuzzQueueKeepReply(f *testing.F) {
 }
 
 func FuzzQueueSettleRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueSettleRequest, newValue[QueueSettleRequest], newView[QueueSettleRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000001000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e010000000100000000000000050100000001000000000100000003010203010000000100000000010101010100000001000000000100000000000027100101")
+	fuzzValue(f, &layoutQueueSettleRequest, newValue[QueueSettleRequest], newView[QueueSettleRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000001000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e010000000100000000000000050100000001000000000100000003010203010000000100000000010101010100000001000000000100000000000027100101010000000100000000010000000663617573657301000000057472616365")
 }
 
 func FuzzQueueSettleReply(f *testing.F) {
@@ -906,6 +914,14 @@ func FuzzQueueLargestGroupsRequest(f *testing.F) {
 
 func FuzzQueueLargestGroupsReply(f *testing.F) {
 	fuzzValue(f, &layoutQueueLargestGroupsReply, newValue[QueueLargestGroupsReply], newView[QueueLargestGroupsReplyView], "00000000010000000567726f7570000000000000000501")
+}
+
+func FuzzQueueFailuresRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueFailuresRequest, newValue[QueueFailuresRequest], newView[QueueFailuresRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005")
+}
+
+func FuzzQueueFailuresReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueFailuresReply, newValue[QueueFailuresReply], newView[QueueFailuresReplyView], "00000000010000000000000005000000050000000773657276696365000000076164647265737300000006726561736f6e00000006636175736573000000057472616365")
 }
 
 func FuzzQueueNotify(f *testing.F) {

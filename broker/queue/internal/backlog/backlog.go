@@ -20,6 +20,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
@@ -77,7 +78,8 @@ type Backlog struct {
 	unsynced map[*Queue]*unsynced
 
 	holders     map[uint64]*Holder
-	progress    map[*Job]string // of reservations
+	progress    map[*Job]string      // of reservations
+	lostWorkers map[*Job]peer.Origin // of reservations that have outlasted their holders
 	runs        map[*Job]Run
 	unconfirmed map[*Job]unconfirmedRetries
 	room        *roomLines // nil while no job waits for room
@@ -94,7 +96,8 @@ func New(family uint32, env Env, wheel *timer.Wheel) *Backlog {
 	return &Backlog{
 		Env: env, family: family, wheel: wheel, queues: domain.NewTable[*Queue](),
 		wildcards: map[pattern.Mask]*wildcard{}, holders: map[uint64]*Holder{},
-		progress: map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
+		lostWorkers: map[*Job]peer.Origin{},
+		progress:    map[*Job]string{}, runs: map[*Job]Run{}, unconfirmed: map[*Job]unconfirmedRetries{},
 		unsynced: map[*Queue]*unsynced{},
 	}
 }

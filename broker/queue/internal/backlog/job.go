@@ -111,8 +111,15 @@ func (j *Job) Save(batch *store.Batch, s State, d *rows.Details) {
 func (j *Job) Erase(batch *store.Batch, keepReason bool) {
 	j.erased = true
 	row := j.Row(Ready, j.Details)
+	if j.state == Settling { // its latest failure may be stored, and is not in its details yet
+		row.Details = new(*j.Details)
+		row.Failures = j.Failures.Next()
+	}
 	row.Erase(batch, !keepReason && (j.ReasonBytes > 0 || j.state == Settling)) // whose reason is not in its details yet
 }
+
+// MayHaveFailures reports whether a failure of the job was stored, or may be on its way to the store.
+func (j *Job) MayHaveFailures() bool { return j.Failures > 0 || j.state == Settling }
 
 // SaveStub replaces the row of a kept reservation that Erase has just deleted.
 func (j *Job) SaveStub(batch *store.Batch) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -125,6 +126,7 @@ func (b *Backlog) Extend(j *Job, until clock.Instant) {
 func (b *Backlog) Transfer(j *Job, holder uint64, terms outcome.Terms) {
 	b.detach(j)
 	j.holder, j.terms = holder, terms
+	delete(b.lostWorkers, j)
 	b.attach(j)
 }
 
@@ -173,8 +175,11 @@ func (b *Backlog) AssignBlame(j *Job) Blame {
 }
 
 // Orphan lets a reservation outlast its holder, until its token ends it or it expires.
-func (b *Backlog) Orphan(j *Job, blame Blame) {
+func (b *Backlog) Orphan(j *Job, blame Blame, worker peer.Origin) {
 	b.detach(j)
+	if worker != (peer.Origin{}) {
+		b.lostWorkers[j] = worker
+	}
 	j.holder, j.blame = 0, blame
 	b.trackSlot(j)
 	if j.Settles() && !j.kept {
@@ -183,6 +188,9 @@ func (b *Backlog) Orphan(j *Job, blame Blame) {
 		b.Extend(j, min(j.At, b.Env.Clock.Now().Add(bounds.QueueResumeMs*time.Millisecond)))
 	}
 }
+
+// LostWorker returns the worker that Orphan was given, until the reservation ends or gets another holder.
+func (j *Job) LostWorker() peer.Origin { return j.Queue.backlog.lostWorkers[j] }
 
 // Decide returns what would become of a job after an event, and changes nothing.
 func (b *Backlog) Decide(j *Job, e outcome.Event) outcome.Outcome {

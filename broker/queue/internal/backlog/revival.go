@@ -77,7 +77,7 @@ func (j *Job) DelayLeft() time.Duration {
 func (j *Job) revived(to State) *rows.Details {
 	next := rows.Details{
 		DelayMs: j.DelayMs, MaxAttempts: j.MaxAttempts, Priority: j.Priority, HeaderBytes: j.HeaderBytes,
-		ReasonBytes: j.ReasonBytes, Cause: j.Cause, LargeBody: j.LargeBody, Attached: j.Attached,
+		ReasonBytes: j.ReasonBytes, Cause: j.Cause, LargeBody: j.LargeBody, Attached: j.Attached, Failures: j.Failures,
 	}
 	x := *j.Extras()
 	if x.DeadOfStep { // its last error was about another job

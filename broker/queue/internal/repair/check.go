@@ -53,6 +53,9 @@ func Check(s *store.Store, ids *index.IDs, families map[uint32]*backlog.Backlog)
 	if err := checkRecords(s, ids, jobs, failed); err != nil {
 		return "", err
 	}
+	if err := checkFailures(s, jobs); err != nil {
+		return "", err
+	}
 	err = checkRows(s, store.QueueBodies, jobs, func(family uint32, j *backlog.Job, value []byte) bool {
 		_, headers, ok := rows.SplitBody(value, j.Size, j.HeaderBytes)
 		files, err := s.Files(rows.BodyKey(family, j.ID))
@@ -83,6 +86,15 @@ func checkRows(s *store.Store, t store.Table, jobs map[familyID]*backlog.Job, va
 		return store.Damage(t.At(x.family, "", x.id))
 	}
 	return nil
+}
+
+// checkFailures checks that each failure is valid, and that the removal of its job would delete it. Any may be missing.
+func checkFailures(s *store.Store, jobs map[familyID]*backlog.Job) error {
+	return s.Each(store.QueueFailures, func(k store.Key, value []byte) bool {
+		row, ok := rows.DecodeFailure(k, value)
+		j := jobs[familyID{k.Family, row.JobID}]
+		return ok && j != nil && j.Failures.Covers(row.Number)
+	})
 }
 
 // checkRecords checks that no record has the id of a job, and that each has its expiry entry.

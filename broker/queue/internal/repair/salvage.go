@@ -43,6 +43,13 @@ func Salvage(r *store.Repair) {
 			r.Delete(store.QueueReasons, k)
 		}
 	})
+	r.Each(store.QueueFailures, func(k store.Key, value []byte) {
+		if row, ok := rows.DecodeFailure(k, value); !ok {
+			r.Discard(store.QueueFailures, k)
+		} else if !s.kept[familyID{k.Family, row.JobID}].failures.Covers(row.Number) {
+			r.Delete(store.QueueFailures, k)
+		}
+	})
 	r.Each(store.QueueKeys, func(k store.Key, value []byte) {
 		if sent, ok := rows.DecodeIdempotency(k, value); ok && rows.ValidPath(k.Name) {
 			s.highestID = max(s.highestID, sent.FirstID)
@@ -69,7 +76,10 @@ type salvage struct {
 }
 
 // keptJob is a job or record that stays. The zero value is none.
-type keptJob struct{ present, hasReason, lostQueue, stub bool }
+type keptJob struct {
+	present, hasReason, lostQueue, stub bool
+	failures                            rows.FailureCount
+}
 
 // job keeps a job if it has its body and its files.
 func (s *salvage) job(k store.Key, value []byte) {
@@ -104,7 +114,7 @@ func (s *salvage) job(k store.Key, value []byte) {
 		batch.Delete(rows.ReasonKey(k.Family, j.ID))
 		s.Change(batch...)
 	}
-	s.kept[familyID{k.Family, j.ID}] = keptJob{present: true, hasReason: j.ReasonBytes > 0}
+	s.kept[familyID{k.Family, j.ID}] = keptJob{present: true, hasReason: j.ReasonBytes > 0, failures: j.Failures}
 }
 
 // body makes a dead letter of a body without a job. Its headers cannot be told from it, and stay at its end.

@@ -27,7 +27,8 @@ type Details struct {
 	LargeBody                uint32 // the size of a body that is a file, or 0
 	HeaderBytes, ReasonBytes uint16 // both texts are only in the store
 	Losses                   uint8  // counted up to queue_suspect_losses
-	Cause                    Cause  // replaces the reason
+	Failures                 FailureCount
+	Cause                    Cause // replaces the reason
 	Priority                 int8
 	Lift                     uint8 // what its group adds to the priority while it is ready; it is not stored
 	Relative                 bool  // it is chained, and only elapsed time ends its delay; it is not stored

@@ -69,7 +69,9 @@ func (j *Job) Save(batch *store.Batch) {
 	if extended {
 		row = j.appendExtension(row)
 	}
-	batch.Set(j.Key(), domain.JoinFields(j.Extras().Stored(), row))
+	stored := j.Extras().Stored()
+	stored.Failures, stored.HasFailures = uint32(j.Failures), j.Failures > 0
+	batch.Set(j.Key(), domain.JoinFields(stored, row))
 }
 
 // Erase adds the deletion of the job's rows to a batch, and with reason also that of its reason.
@@ -82,6 +84,7 @@ func (j *Job) Erase(batch *store.Batch, reason bool) {
 	if reason {
 		batch.Delete(ReasonKey(j.Family, j.ID))
 	}
+	EraseFailures(batch, j.Family, j.ID, j.Failures)
 }
 
 // DecodeJob undoes Save. It does not validate the path.
@@ -112,13 +115,14 @@ func DecodeJob(k store.Key, value []byte) (j Job, ok bool) {
 		max(attempts, maxAttempts) > math.MaxUint32, losses > math.MaxUint8, holdMs > math.MaxInt64,
 		largeBody > bounds.AttachmentBodyBytesMax, largeBody > 0 && size > 0, attached > 1,
 		cause >= uint64(len(causeTexts)), cause > 0 && reasonBytes > 0,
-		stored.PlaceID > j.ID, stored.PlaceAt > math.MaxInt64:
+		stored.PlaceID > j.ID, stored.PlaceAt > math.MaxInt64, stored.Failures > failureCycle+1:
 		return Job{}, false
 	}
 	d.Attempts, d.MaxAttempts, d.Losses = uint32(attempts), uint32(maxAttempts), uint8(losses)
 	d.HeaderBytes, d.ReasonBytes, d.Cause = uint16(headerBytes), uint16(reasonBytes), Cause(cause)
 	d.LargeBody, d.Attached = uint32(largeBody), attached == 1
 	d.ReadyMs, d.HoldMs = int64(readyMs), int64(holdMs)
+	d.Failures, stored.Failures, stored.HasFailures = FailureCount(stored.Failures), 0, false // so that it needs no extras
 	x := *d.Extras()
 	x.SetStored(stored)
 	d.SetExtras(x)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/failures"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -149,6 +150,11 @@ func (x Snapshot) Read(f *Family, ahead bool) (c Content, found bool, err error)
 		return c, false, err
 	}
 	return Content{body, headers, string(reason), files}, true, nil
+}
+
+// LatestCauses reads those of the job's latest failure. Only consumers and operators may see them.
+func (x Snapshot) LatestCauses(f *Family) string {
+	return failures.LatestCauses(&f.Base, x.Job.ID, x.Details.Failures)
 }
 
 // readFrom fills the cache, until a body is too large for it or corrupt. That fails no request before one needs the body.

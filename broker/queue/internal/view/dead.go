@@ -37,7 +37,7 @@ func (v Admin[F]) ListDeadLetters(
 		for x, superseded := deadFrom(f, q, 0); x.Job != nil; x, superseded = deadFrom(f, q, x.Job.ID+1) {
 			c, found, err := x.Read(f, false)
 			item := deadLetter(x, c)
-			item.Superseded = superseded
+			item.Superseded, item.Causes = superseded, x.LatestCauses(f)
 			if err != nil {
 				item.Corrupt, item.Reason = true, rows.Unreadable.String()
 			}

@@ -55,7 +55,7 @@ func (g *glimpse) complete(maxBytes int) (_ state.Content, listed bool) {
 		c.Reason = "" // this lifetime has ended, and the reason may be lost
 	}
 	g.item.Body, g.item.Headers, g.item.LastError = domain.Excerpt(c.Body, maxBytes), adminHeaders(c), c.Reason
-	g.item.AttachmentSize = c.Files.Attachment.Size
+	g.item.AttachmentSize, g.item.Causes = c.Files.Attachment.Size, g.LatestCauses(g.family)
 	if err != nil {
 		g.item.Corrupt, g.item.LastError = true, rows.Unreadable.String()
 	}

@@ -659,6 +659,15 @@ pub const QUEUE_HEADERS_BYTES_MAX: u64 = 8192;
 /// Bytes, per reason of a retry or a dead letter.
 pub const QUEUE_REASON_BYTES_MAX: u64 = 1024;
 
+/// Bytes, per stack trace of a failure.
+pub const QUEUE_TRACE_BYTES_MAX: u64 = 8192;
+
+/// Stored failures, per job.
+pub const QUEUE_FAILURES_MAX: u64 = 5;
+
+/// Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk.
+pub const QUEUE_FAILURE_BYTES_MAX: u64 = 67108864;
+
 /// Ms, per 213.
 pub const QUEUE_RETRY_DELAY_MS_MAX: u64 = 31536000000;
 

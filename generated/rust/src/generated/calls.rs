@@ -46,6 +46,7 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.retry_dead" => Box::pin(method_queue_retry_dead(client, v)),
         "queue.drop_dead" => Box::pin(method_queue_drop_dead(client, v)),
         "queue.largest_groups" => Box::pin(method_queue_largest_groups(client, v)),
+        "queue.failures" => Box::pin(method_queue_failures(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
         "stream.create_consumer" => Box::pin(method_stream_create_consumer(client, v)),
@@ -334,6 +335,12 @@ async fn method_queue_largest_groups(client: &crate::Client, v: &NamedValue) -> 
     let out = crate::QueueLargestGroupsOptions::default();
     let out = match v.get("limit") { Some(x) => out.limit(x.parse::<u32>()?), None => out };
     client.queue().largest_groups(v.field("route")?.parse::<String>()?, out).await.map(show_queue_largest_groups)
+}
+
+async fn method_queue_failures(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueFailuresOptions::default();
+    let r = client.queue().failures(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
+    Ok(NamedValue::List(r.into_iter().map(|one| show_queue_job_failure(one)).collect()))
 }
 
 async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -824,6 +831,18 @@ fn show_queue_largest_groups(r: crate::QueueLargestGroups) -> NamedValue {
     NamedValue::record([
         ("groups", NamedValue::List(r.groups.into_iter().map(|one| show_queue_large_group(one)).collect())),
         ("truncated", NamedValue::text(r.truncated)),
+    ])
+}
+
+fn show_queue_job_failure(r: crate::QueueJobFailure) -> NamedValue {
+    NamedValue::record([
+        ("failed_at", NamedValue::text(r.failed_at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis())),
+        ("attempt", NamedValue::text(r.attempt)),
+        ("service", NamedValue::text(r.service)),
+        ("address", NamedValue::text(r.address)),
+        ("reason", NamedValue::text(r.reason)),
+        ("causes", NamedValue::text(r.causes)),
+        ("trace", NamedValue::text(r.trace)),
     ])
 }
 

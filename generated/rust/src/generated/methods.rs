@@ -1462,6 +1462,47 @@ pub(crate) fn decode_queue_largest_groups(r: super::queue::QueueLargestGroupsRep
     }
 }
 
+/// One failed attempt of a job.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueJobFailure {
+    /// When the broker learned of it. It is truncated to milliseconds.
+    pub failed_at: std::time::SystemTime,
+    /// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+    pub attempt: u32,
+    /// The worker's service name, or empty. The limit is 128 bytes (service_name_max).
+    pub service: String,
+    /// The worker's network address, or empty if that is unknown. The limit is 128 bytes (service_name_max).
+    pub address: String,
+    /// The worker's error, or how the attempt was lost. The limit is 1024 bytes (queue_reason_bytes_max).
+    pub reason: String,
+    /// The errors that the reason wraps or groups, one on each line, or empty. The limit is 1024 bytes
+    /// (queue_reason_bytes_max).
+    pub causes: String,
+    /// The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max).
+    pub trace: String,
+}
+
+impl QueueJobFailure {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(failed_at: std::time::SystemTime, attempt: u32, service: impl Into<String>, address: impl Into<String>, reason: impl Into<String>, causes: impl Into<String>, trace: impl Into<String>) -> Self {
+        Self { failed_at: failed_at, attempt: attempt, service: service.into(), address: address.into(), reason: reason.into(), causes: causes.into(), trace: trace.into() }
+    }
+}
+
+pub(crate) fn decode_queue_job_failure(r: super::queue::QueueJobFailure) -> QueueJobFailure {
+    QueueJobFailure {
+        failed_at: crate::core::method::decode_instant(r.failed_at),
+        attempt: r.attempt,
+        service: r.service,
+        address: r.address,
+        reason: r.reason,
+        causes: r.causes,
+        trace: r.trace,
+    }
+}
+
 /// The result of stream.locate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -3901,6 +3942,38 @@ impl crate::QueueClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::QUEUE_LARGEST_GROUPS, &request?, 0).await.map(self::decode_queue_largest_groups)
+    }
+}
+
+/// The options of queue.failures.
+#[derive(Clone, Debug, Default)]
+pub struct QueueFailuresOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
+    /// trace. It needs consume access, because a trace can show what a sender must not see. It fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID of the job.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
+    pub async fn failures(&self, route: impl AsRef<str>, message_id: u64, _options: QueueFailuresOptions) -> Result<Vec<QueueJobFailure>, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_FAILURES, route.as_ref(), || {
+            Ok(super::queue::QueueFailuresRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_FAILURES, &request?, 0).await?;
+        Ok(r.failures.into_iter().map(|one| self::decode_queue_job_failure(one)).collect::<Vec<_>>())
     }
 }
 

@@ -235,6 +235,8 @@ pub mod operation {
     pub const QUEUE_DROP_DEAD: &str = "queue.drop_dead";
     /// List the groups that have the most waiting jobs.
     pub const QUEUE_LARGEST_GROUPS: &str = "queue.largest_groups";
+    /// Read the stored failures of a job.
+    pub const QUEUE_FAILURES: &str = "queue.failures";
     /// Remove a resource with all its records.
     pub const STREAM_DELETE: &str = "stream.delete";
     /// Find the position of the end, or of a time.

@@ -558,6 +558,12 @@ pub struct QueueSettlement {
     pub pause: Option<u64>,
     /// The pause applies to the whole queue, even if the job has a group.
     pub pause_queue: Option<bool>,
+    /// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    /// can read them; at most queue_reason_bytes_max bytes.
+    pub causes: Option<String>,
+    /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    /// bytes.
+    pub trace: Option<String>,
     pub _extensible: (),
 }
 
@@ -587,6 +593,9 @@ impl Record for QueueSettlement {
         if let Some(v) = QueueSettlementJobSteering::of(0, self) {
             v.write(w);
         }
+        if let Some(v) = QueueSettlementJobHistory::of(0, self) {
+            v.write(w);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -596,7 +605,7 @@ impl Record for QueueSettlement {
         let outcome = r.known()?;
         let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, _extensible: () })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, result: None, unstarted: None, undecodable: None, pause: None, pause_queue: None, causes: None, trace: None, _extensible: () })
     }
 }
 
@@ -984,6 +993,49 @@ impl Record for QueueJobWait {
         let held_by = if r.flag()? { Some(r.u64()?) } else { None };
         let not_before = if r.flag()? { Some(r.u64()?) } else { None };
         Ok(Self { cause, held_by, not_before, _extensible: () })
+    }
+}
+
+/// One failed attempt of a job.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueJobFailure {
+    /// When the broker learned of it.
+    pub failed_at: u64,
+    /// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+    pub attempt: u32,
+    /// The worker's service name, or empty; at most service_name_max bytes.
+    pub service: String,
+    /// The worker's network address, or empty if that is unknown; at most service_name_max bytes.
+    pub address: String,
+    /// The worker's error, or how the attempt was lost; at most queue_reason_bytes_max bytes.
+    pub reason: String,
+    /// The errors that the reason wraps or groups, one on each line, or empty; at most queue_reason_bytes_max bytes.
+    pub causes: String,
+    /// The stack trace, or empty; at most queue_trace_bytes_max bytes.
+    pub trace: String,
+    pub _extensible: (),
+}
+
+impl Record for QueueJobFailure {
+    fn write(&self, w: &mut Writer) {
+        w.field("failed_at", "").u64(self.failed_at);
+        w.field("attempt", "").u32(self.attempt);
+        w.field("service", "service_name_max").text(&self.service, bounds::SERVICE_NAME_MAX, false);
+        w.field("address", "service_name_max").text(&self.address, bounds::SERVICE_NAME_MAX, false);
+        w.field("reason", "queue_reason_bytes_max").text(&self.reason, bounds::QUEUE_REASON_BYTES_MAX, false);
+        w.field("causes", "queue_reason_bytes_max").text(&self.causes, bounds::QUEUE_REASON_BYTES_MAX, false);
+        w.field("trace", "queue_trace_bytes_max").text(&self.trace, bounds::QUEUE_TRACE_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let failed_at = r.u64()?;
+        let attempt = r.u32()?;
+        let service = r.text(bounds::SERVICE_NAME_MAX, false)?;
+        let address = r.text(bounds::SERVICE_NAME_MAX, false)?;
+        let reason = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
+        let causes = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
+        let trace = r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?;
+        Ok(Self { failed_at, attempt, service, address, reason, causes, trace, _extensible: () })
     }
 }
 
@@ -1548,6 +1600,41 @@ impl Record for QueueSettlementJobSteering {
         let pause = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_WORKER_PAUSE_MS_MAX.into())?) } else { None };
         let pause_queue = if r.flag()? { Some(r.flag()?) } else { None };
         Ok(Self { index, pause, pause_queue, _extensible: () })
+    }
+}
+
+/// The fields of one settlement that need job_history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueSettlementJobHistory {
+    /// The item, from 0.
+    pub index: u32,
+    /// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    /// can read them; at most queue_reason_bytes_max bytes.
+    pub causes: Option<String>,
+    /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    /// bytes.
+    pub trace: Option<String>,
+    pub _extensible: (),
+}
+
+impl Record for QueueSettlementJobHistory {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.causes.is_some());
+        if let Some(v) = &self.causes {
+            w.field("causes", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
+        }
+        w.flag(self.trace.is_some());
+        if let Some(v) = &self.trace {
+            w.field("trace", "queue_trace_bytes_max").text(v, bounds::QUEUE_TRACE_BYTES_MAX, false);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let causes = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
+        let trace = if r.flag()? { Some(r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?) } else { None };
+        Ok(Self { index, causes, trace, _extensible: () })
     }
 }
 
@@ -2534,7 +2621,7 @@ impl Record for QueueKeepReply {
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -2552,31 +2639,38 @@ impl Record for QueueSettleRequest {
         let carrier_settlements_job_control = QueueSettlementJobControl::carrier(&self.settlements);
         let carrier_settlements_job_endings = QueueSettlementJobEndings::carrier(&self.settlements);
         let carrier_settlements_job_steering = QueueSettlementJobSteering::carrier(&self.settlements);
+        let carrier_settlements_job_history = QueueSettlementJobHistory::carrier(&self.settlements);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.list_field("settlements", "queue_batch_max", "record_value_max").list(Ends::Count(32), &self.settlements, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
-        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() {
+        if self.unconfirmed.is_some() || carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
             w.flag(self.unconfirmed.is_some());
         }
         if let Some(v) = &self.unconfirmed {
             w.field("unconfirmed", "queue_batch_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| w.field("unconfirmed", "").u64(*v));
         }
-        if carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() {
+        if carrier_settlements_job_control.is_some() || carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
             w.flag(carrier_settlements_job_control.is_some());
         }
         if let Some(v) = &carrier_settlements_job_control {
             w.list_field("settlements_job_control", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() {
+        if carrier_settlements_job_endings.is_some() || carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
             w.flag(carrier_settlements_job_endings.is_some());
         }
         if let Some(v) = &carrier_settlements_job_endings {
             w.list_field("settlements_job_endings", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_settlements_job_steering.is_some() {
+        if carrier_settlements_job_steering.is_some() || carrier_settlements_job_history.is_some() {
             w.flag(carrier_settlements_job_steering.is_some());
         }
         if let Some(v) = &carrier_settlements_job_steering {
             w.list_field("settlements_job_steering", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_settlements_job_history.is_some() {
+            w.flag(carrier_settlements_job_history.is_some());
+        }
+        if let Some(v) = &carrier_settlements_job_history {
+            w.list_field("settlements_job_history", "queue_batch_max", "record_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -2593,12 +2687,15 @@ impl Record for QueueSettleRequest {
         if r.more() && r.flag()? {
             r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobSteering::read(r)))?;
         }
+        if r.more() && r.flag()? {
+            r.carrier(&mut settlements, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlementJobHistory::read(r)))?;
+        }
         Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleReply {
     /// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
@@ -4693,6 +4790,52 @@ impl Record for QueueLargestGroupsReply {
     }
 }
 
+/// Read the stored failures of a job.
+/// Rules: Q-201.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueFailuresRequest {
+    /// The queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the job.
+    pub message_id: u64,
+    pub _extensible: (),
+}
+
+impl Record for QueueFailuresRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        Ok(Self { route, message_id, _extensible: () })
+    }
+}
+
+/// Read the stored failures of a job.
+/// Rules: Q-201.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueFailuresReply {
+    /// The failures; at most queue_failures_max items, at most reply_value_max bytes.
+    pub failures: Vec<QueueJobFailure>,
+    pub _extensible: (),
+}
+
+impl Record for QueueFailuresReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.list_field("failures", "queue_failures_max", "reply_value_max").list(Ends::Count(32), &self.failures, bounds::QUEUE_FAILURES_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let failures = r.list(Ends::Count(32), 32, bounds::QUEUE_FAILURES_MAX, bounds::REPLY_VALUE_MAX, |r| QueueJobFailure::read(r))?;
+        Ok(Self { failures, _extensible: () })
+    }
+}
+
 /// A message has become ready.
 /// Rules: Q-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -4998,6 +5141,35 @@ impl Later for QueueSettlementJobSteering {
             v => {
                 v.pause = self.pause;
                 v.pause_queue = self.pause_queue;
+                true
+            }
+        }
+    }
+}
+
+impl Later for QueueSettlementJobHistory {
+    type Item = QueueSettlement;
+
+    fn of(index: u32, item: &QueueSettlement) -> Option<Self> {
+        match item {
+            v => (v.causes.is_some() || v.trace.is_some()).then(|| Self {
+                index,
+                causes: v.causes.clone(),
+                trace: v.trace.clone(),
+                ..Self::default()
+            }),
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut QueueSettlement) -> bool {
+        match item {
+            v => {
+                v.causes = self.causes;
+                v.trace = self.trace;
                 true
             }
         }
@@ -5397,6 +5569,8 @@ impl Request for QueueSettleRequest {
             | (if self.settlements.iter().any(|v| v.undecodable.is_some()) { super::session::capability::JOB_ENDINGS } else { 0 })
             | (if self.settlements.iter().any(|v| v.pause.is_some()) { super::session::capability::JOB_STEERING } else { 0 })
             | (if self.settlements.iter().any(|v| v.pause_queue.is_some()) { super::session::capability::JOB_STEERING } else { 0 })
+            | (if self.settlements.iter().any(|v| v.causes.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
+            | (if self.settlements.iter().any(|v| v.trace.is_some()) { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
 
@@ -6126,6 +6300,29 @@ impl Request for QueueLargestGroupsRequest {
 
 impl Operation for QueueLargestGroupsRequest {
     type Reply = QueueLargestGroupsReply;
+}
+
+impl Request for QueueFailuresRequest {
+    const TYPE: u16 = 265;
+    const NAME: &str = "queue.failures";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::JOB_HISTORY
+    }
+}
+
+impl Operation for QueueFailuresRequest {
+    type Reply = QueueFailuresReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

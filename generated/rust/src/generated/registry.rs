@@ -195,6 +195,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "queue.drop_dead_letter", kind: 263, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueDropDeadLetterReply> },
     RecordCodec { name: "queue.largest_groups", kind: 264, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueLargestGroupsRequest> },
     RecordCodec { name: "queue.largest_groups", kind: 264, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueLargestGroupsReply> },
+    RecordCodec { name: "queue.failures", kind: 265, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueFailuresRequest> },
+    RecordCodec { name: "queue.failures", kind: 265, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueFailuresReply> },
     RecordCodec { name: "queue.notify", kind: 209, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueNotify> },
     RecordCodec { name: "queue.recall", kind: 224, to_broker: false, form: Form::Push, copy: copy::<super::queue::QueueRecall> },
     RecordCodec { name: "stream.begin", kind: 600, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamBeginRequest> },

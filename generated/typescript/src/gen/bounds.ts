@@ -660,6 +660,15 @@ export const queueHeadersBytesMax = 8192;
 /** Bytes, per reason of a retry or a dead letter. */
 export const queueReasonBytesMax = 1024;
 
+/** Bytes, per stack trace of a failure. */
+export const queueTraceBytesMax = 8192;
+
+/** Stored failures, per job. */
+export const queueFailuresMax = 5;
+
+/** Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk. */
+export const queueFailureBytesMax = 67108864;
+
 /** Ms, per 213. */
 export const queueRetryDelayMsMax = 31536000000;
 

@@ -14,6 +14,7 @@ import type {
   QueueEntry,
   QueueHeldSlot,
   QueueInfo,
+  QueueJobFailure,
   QueueJobRecord,
   QueueJobWait,
   QueueKeyLimits,
@@ -170,6 +171,10 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.largest_groups') {
     return showQueueLargestGroups(await $queue(client).largestGroups(v['route'] as string, { ...(Object.hasOwn(v, 'limit') ? { limit: Number(v['limit']) } : {}), signal }));
+  }
+  if (name === 'queue.failures') {
+    const r = await $queue(client).failures(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return r.map((one) => showQueueJobFailure(one));
   }
   if (name === 'stream.delete') {
     await $stream(client).delete(v['route'] as string, { signal });
@@ -511,6 +516,18 @@ function showQueueLargestGroups(r: QueueLargestGroups): unknown {
   return {
     groups: r.groups.map((one) => showQueueLargeGroup(one)),
     truncated: String(r.truncated),
+  };
+}
+
+function showQueueJobFailure(r: QueueJobFailure): unknown {
+  return {
+    failed_at: String(r.failedAt.getTime()),
+    attempt: String(r.attempt),
+    service: String(r.service),
+    address: String(r.address),
+    reason: String(r.reason),
+    causes: String(r.causes),
+    trace: String(r.trace),
   };
 }
 

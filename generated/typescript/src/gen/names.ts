@@ -140,6 +140,7 @@ export type OperationName =
   | 'queue.retry_dead'
   | 'queue.drop_dead'
   | 'queue.largest_groups'
+  | 'queue.failures'
   | 'stream.delete'
   | 'stream.locate'
   | 'stream.create_consumer'

@@ -13,6 +13,7 @@ import {
   queueBodyMax,
   queueDelaySecsMax,
   queueErrorTypeBytesMax,
+  queueFailuresMax,
   queueGroupBytesMax,
   queueHeaderNameBytesMax,
   queueHeadersBytesMax,
@@ -31,6 +32,7 @@ import {
   queueResultBytesMax,
   queueRetryDelayMsMax,
   queueStepNameBytesMax,
+  queueTraceBytesMax,
   queueUniqueBytesMax,
   queueWaitCauseBytesMax,
   queueWaitCausesMax,
@@ -39,6 +41,7 @@ import {
   recordValueMax,
   replyValueMax,
   routeBytesMax,
+  serviceNameMax,
 } from './bounds.js';
 import { queueRoutes } from './routes.js';
 import { Capability } from './session.js';
@@ -424,6 +427,16 @@ export interface QueueSettlement {
   readonly pause?: bigint | undefined;
   /** The pause applies to the whole queue, even if the job has a group. */
   readonly pauseQueue?: boolean | undefined;
+  /**
+   * For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+   * can read them; at most queue_reason_bytes_max bytes.
+   */
+  readonly causes?: string | undefined;
+  /**
+   * For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+   * bytes.
+   */
+  readonly trace?: string | undefined;
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
@@ -446,7 +459,7 @@ export function readQueueSettlement(r: Reader): QueueSettlement {
   const $outcome = r.known(r.u8(), QueueOutcome);
   const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
   const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined };
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason, result: undefined, unstarted: undefined, undecodable: undefined, pause: undefined, pauseQueue: undefined, causes: undefined, trace: undefined };
 }
 
 /** A message as it was at one moment. */
@@ -800,6 +813,45 @@ export function readQueueJobWait(r: Reader): QueueJobWait {
   const $heldBy = r.bool() ? r.u64() : undefined;
   const $notBefore = r.bool() ? r.u64() : undefined;
   return { cause: $cause, heldBy: $heldBy, notBefore: $notBefore };
+}
+
+/** One failed attempt of a job. */
+export interface QueueJobFailure {
+  /** When the broker learned of it. */
+  readonly failedAt: bigint;
+  /** The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated. */
+  readonly attempt: number;
+  /** The worker's service name, or empty; at most service_name_max bytes. */
+  readonly service: string;
+  /** The worker's network address, or empty if that is unknown; at most service_name_max bytes. */
+  readonly address: string;
+  /** The worker's error, or how the attempt was lost; at most queue_reason_bytes_max bytes. */
+  readonly reason: string;
+  /** The errors that the reason wraps or groups, one on each line, or empty; at most queue_reason_bytes_max bytes. */
+  readonly causes: string;
+  /** The stack trace, or empty; at most queue_trace_bytes_max bytes. */
+  readonly trace: string;
+}
+
+export function writeQueueJobFailure(w: Writer, v: QueueJobFailure): void {
+  w.field('failed_at').u64(v.failedAt);
+  w.field('attempt').u32(v.attempt);
+  w.field('service', 'service_name_max').text(v.service, serviceNameMax);
+  w.field('address', 'service_name_max').text(v.address, serviceNameMax);
+  w.field('reason', 'queue_reason_bytes_max').text(v.reason, queueReasonBytesMax);
+  w.field('causes', 'queue_reason_bytes_max').text(v.causes, queueReasonBytesMax);
+  w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
+}
+
+export function readQueueJobFailure(r: Reader): QueueJobFailure {
+  const $failedAt = r.u64();
+  const $attempt = r.u32();
+  const $service = r.text(serviceNameMax);
+  const $address = r.text(serviceNameMax);
+  const $reason = r.text(queueReasonBytesMax);
+  const $causes = r.text(queueReasonBytesMax);
+  const $trace = r.text(queueTraceBytesMax);
+  return { failedAt: $failedAt, attempt: $attempt, service: $service, address: $address, reason: $reason, causes: $causes, trace: $trace };
 }
 
 /** Jobs that have waited for queue_stall_ms or longer, and why. */
@@ -1295,6 +1347,39 @@ export function readQueueSettlementJobSteering(r: Reader): QueueSettlementJobSte
   const $pause = r.bool() ? r.range(r.u64(), 1, queueWorkerPauseMsMax) : undefined;
   const $pauseQueue = r.bool() ? r.bool() : undefined;
   return { index: $index, pause: $pause, pauseQueue: $pauseQueue };
+}
+
+/** The fields of one settlement that need job_history. */
+export interface QueueSettlementJobHistory {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+   * can read them; at most queue_reason_bytes_max bytes.
+   */
+  readonly causes?: string | undefined;
+  /**
+   * For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+   * bytes.
+   */
+  readonly trace?: string | undefined;
+}
+
+export function writeQueueSettlementJobHistory(w: Writer, v: QueueSettlementJobHistory): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.causes)) {
+    w.field('causes', 'queue_reason_bytes_max').text(v.causes, queueReasonBytesMax);
+  }
+  if (w.flag(v.trace)) {
+    w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
+  }
+}
+
+export function readQueueSettlementJobHistory(r: Reader): QueueSettlementJobHistory {
+  const $index = r.u32();
+  const $causes = r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  const $trace = r.bool() ? r.text(queueTraceBytesMax) : undefined;
+  return { index: $index, causes: $causes, trace: $trace };
 }
 
 /** The fields of one message_info that need job_steering. */
@@ -2284,7 +2369,7 @@ function readQueueKeepReply(r: Reader): QueueKeepReply {
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+ * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
  */
 export interface QueueSettleRequest {
   /** The queue; at most route_bytes_max bytes. */
@@ -2310,36 +2395,47 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
     pause: item.pause,
     pauseQueue: item.pauseQueue,
   }));
+  const $settlementsJobHistory = carry(v.settlements, (item) => ({
+    causes: item.causes,
+    trace: item.trace,
+  }));
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('settlements', 'queue_batch_max', 'record_value_max');
   w.u32(v.settlements.length);
   w.list(v.settlements, queueBatchMax, recordValueMax, writeQueueSettlement);
-  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined) {
+  if (v.unconfirmed !== undefined || $settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
     if (w.flag(v.unconfirmed)) {
       w.field('unconfirmed', 'queue_batch_max');
       w.u32(v.unconfirmed.length);
       w.list(v.unconfirmed, queueBatchMax, recordValueMax, (w, v) => w.field('unconfirmed').u64(v));
     }
   }
-  if ($settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined) {
+  if ($settlementsJobControl !== undefined || $settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
     if (w.flag($settlementsJobControl)) {
       w.field('settlements_job_control', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobControl.length);
       w.list($settlementsJobControl, queueBatchMax, recordValueMax, writeQueueSettlementJobControl);
     }
   }
-  if ($settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined) {
+  if ($settlementsJobEndings !== undefined || $settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
     if (w.flag($settlementsJobEndings)) {
       w.field('settlements_job_endings', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobEndings.length);
       w.list($settlementsJobEndings, queueBatchMax, recordValueMax, writeQueueSettlementJobEndings);
     }
   }
-  if ($settlementsJobSteering !== undefined) {
+  if ($settlementsJobSteering !== undefined || $settlementsJobHistory !== undefined) {
     if (w.flag($settlementsJobSteering)) {
       w.field('settlements_job_steering', 'queue_batch_max', 'record_value_max');
       w.u32($settlementsJobSteering.length);
       w.list($settlementsJobSteering, queueBatchMax, recordValueMax, writeQueueSettlementJobSteering);
+    }
+  }
+  if ($settlementsJobHistory !== undefined) {
+    if (w.flag($settlementsJobHistory)) {
+      w.field('settlements_job_history', 'queue_batch_max', 'record_value_max');
+      w.u32($settlementsJobHistory.length);
+      w.list($settlementsJobHistory, queueBatchMax, recordValueMax, writeQueueSettlementJobHistory);
     }
   }
 }
@@ -2360,12 +2456,16 @@ function readQueueSettleRequest(r: Reader): QueueSettleRequest {
   merge(r, $settlements, $settlementsJobSteering, (item, later) => {
     return { ...item, pause: later.pause, pauseQueue: later.pauseQueue };
   });
+  const $settlementsJobHistory = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, recordValueMax, readQueueSettlementJobHistory) : undefined;
+  merge(r, $settlements, $settlementsJobHistory, (item, later) => {
+    return { ...item, causes: later.causes, trace: later.trace };
+  });
   return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
 
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+ * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
  */
 export interface QueueSettleReply {
   /**
@@ -4338,6 +4438,50 @@ function readQueueLargestGroupsReply(r: Reader): QueueLargestGroupsReply {
 }
 
 /**
+ * Read the stored failures of a job.
+ * Rules: Q-201.
+ */
+export interface QueueFailuresRequest {
+  /** The queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the job. */
+  readonly messageId: bigint;
+}
+
+function writeQueueFailuresRequest(w: Writer, v: QueueFailuresRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+}
+
+function readQueueFailuresRequest(r: Reader): QueueFailuresRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  return { route: $route, messageId: $messageId };
+}
+
+/**
+ * Read the stored failures of a job.
+ * Rules: Q-201.
+ */
+export interface QueueFailuresReply {
+  /** The failures; at most queue_failures_max items, at most reply_value_max bytes. */
+  readonly failures: readonly QueueJobFailure[];
+}
+
+function writeQueueFailuresReply(w: Writer, v: QueueFailuresReply): void {
+  w.u8(0);
+  w.field('failures', 'queue_failures_max', 'reply_value_max');
+  w.u32(v.failures.length);
+  w.list(v.failures, queueFailuresMax, replyValueMax, writeQueueJobFailure);
+}
+
+function readQueueFailuresReply(r: Reader): QueueFailuresReply {
+  r.constant(r.u8(), 0);
+  const $failures = r.list(r.u32(), 32, queueFailuresMax, replyValueMax, readQueueJobFailure);
+  return { failures: $failures };
+}
+
+/**
  * A message has become ready.
  * Rules: Q-19.
  */
@@ -4581,7 +4725,7 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
 /**
  * End reservations in one queue, each with its outcome. It is safe to resend.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
- * Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+ * Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
  */
 export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   name: 'queue.settle',
@@ -4591,7 +4735,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n),
+  needs: (request) => Capability.jobs | (request.settlements.some((item) => item.result !== undefined) ? Capability.jobControl : 0n) | (request.settlements.some((item) => item.unstarted !== undefined || item.undecodable !== undefined) ? Capability.jobEndings : 0n) | (request.settlements.some((item) => item.pause !== undefined || item.pauseQueue !== undefined) ? Capability.jobSteering : 0n) | (request.settlements.some((item) => item.causes !== undefined || item.trace !== undefined) ? Capability.jobHistory : 0n),
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
 };
@@ -5122,6 +5266,24 @@ export const queueLargestGroups: Operation<QueueLargestGroupsRequest, QueueLarge
   needs: () => Capability.jobStates,
   request: /* @__PURE__ */ codec(writeQueueLargestGroupsRequest, readQueueLargestGroupsRequest),
   reply: /* @__PURE__ */ codec(writeQueueLargestGroupsReply, readQueueLargestGroupsReply),
+};
+
+/**
+ * Read the stored failures of a job.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * storage.corrupt.
+ * Rules: Q-201.
+ */
+export const queueFailures: Operation<QueueFailuresRequest, QueueFailuresReply> = {
+  name: 'queue.failures',
+  domain: 'queue',
+  type: 265,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.jobHistory,
+  request: /* @__PURE__ */ codec(writeQueueFailuresRequest, readQueueFailuresRequest),
+  reply: /* @__PURE__ */ codec(writeQueueFailuresReply, readQueueFailuresReply),
 };
 
 /**

@@ -36,11 +36,13 @@ import {
   type QueueEnqueueReply as Wire_QueueEnqueueReply,
   type QueueEnqueueRequest,
   type QueueEntry as Wire_QueueEntry,
+  type QueueFailuresRequest,
   type QueueGetRequest,
   type QueueGetUniqueRequest,
   type QueueHeldSlot as Wire_QueueHeldSlot,
   type QueueInfoReply as Wire_QueueInfoReply,
   type QueueInfoRequest,
+  type QueueJobFailure as Wire_QueueJobFailure,
   type QueueJobRecord as Wire_QueueJobRecord,
   type QueueJobWait as Wire_QueueJobWait,
   type QueueKeyLimitsReply as Wire_QueueKeyLimitsReply,
@@ -84,6 +86,7 @@ import {
   queueEnqueueBatch,
   queueEnqueueBatch_submitMany,
   queueEnqueue_submit,
+  queueFailures,
   queueGet,
   queueGetUnique,
   queueInfo,
@@ -1034,6 +1037,40 @@ export function decodeQueueLargestGroups($engine: Engine, $r: Wire_QueueLargestG
   });
 }
 
+/** One failed attempt of a job. */
+export interface QueueJobFailure {
+  /** When the broker learned of it. It is truncated to milliseconds. */
+  readonly failedAt: Date;
+  /** The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated. */
+  readonly attempt: number;
+  /** The worker's service name, or empty. The limit is 128 bytes (service_name_max). */
+  readonly service: string;
+  /** The worker's network address, or empty if that is unknown. The limit is 128 bytes (service_name_max). */
+  readonly address: string;
+  /** The worker's error, or how the attempt was lost. The limit is 1024 bytes (queue_reason_bytes_max). */
+  readonly reason: string;
+  /**
+   * The errors that the reason wraps or groups, one on each line, or empty. The limit is 1024 bytes
+   * (queue_reason_bytes_max).
+   */
+  readonly causes: string;
+  /** The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max). */
+  readonly trace: string;
+}
+
+/** @internal */
+export function decodeQueueJobFailure($engine: Engine, $r: Wire_QueueJobFailure): QueueJobFailure {
+  return stringifiable($engine, {
+    failedAt: decodeInstant($r.failedAt),
+    attempt: $r.attempt,
+    service: $r.service,
+    address: $r.address,
+    reason: $r.reason,
+    causes: $r.causes,
+    trace: $r.trace,
+  });
+}
+
 /** The options of queue.send. */
 export interface SendOptions extends CallOptions {
   /**
@@ -1606,6 +1643,10 @@ export interface QueueLargestGroupsOptions extends CallOptions {
    * (queue_batch_max). The default is 10, and zero selects it.
    */
   readonly limit?: number | undefined;
+}
+
+/** The options of queue.failures. */
+export interface QueueFailuresOptions extends CallOptions {
 }
 
 /** The generated methods of the queue client. */
@@ -2245,5 +2286,24 @@ export class QueueMethods {
       limit: options.limit === undefined ? undefined : unlessZero(options.limit),
     });
     return decodeQueueLargestGroups(this.#engine, await ask(this.#engine, queueLargestGroups, route, $request, options.signal));
+  }
+
+  /**
+   * Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
+   * trace. It needs consume access, because a trace can show what a sender must not see. It fails with conn.unsupported
+   * if the broker lacks the capability job_history.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+   * storage.corrupt.
+   * route: The queue.
+   * messageId: The ID of the job.
+   */
+  async failures(route: string, messageId: bigint | string, options: QueueFailuresOptions = {}): Promise<readonly QueueJobFailure[]> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueFailuresRequest => ({
+      route: route,
+      messageId: encodeId('messageId', messageId),
+    });
+    const $r = await ask(this.#engine, queueFailures, route, $request, options.signal);
+    return $r.failures.map((one) => decodeQueueJobFailure(this.#engine, one));
   }
 }

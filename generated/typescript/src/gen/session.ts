@@ -105,6 +105,8 @@ export const Capability = {
    * waiting jobs.
    */
   jobStates: 2199023255552n,
+  /** The failures of a job, with their causes and stack traces. */
+  jobHistory: 4398046511104n,
 };
 
 export type { Refusal } from '../base/codec.js';

@@ -673,6 +673,17 @@ internal static class Bounds
     /// <summary>Bytes, per reason of a retry or a dead letter.</summary>
     public const int QueueReasonBytesMax = 1024;
 
+    /// <summary>Bytes, per stack trace of a failure.</summary>
+    public const int QueueTraceBytesMax = 8192;
+
+    /// <summary>Stored failures, per job.</summary>
+    public const int QueueFailuresMax = 5;
+
+    /// <summary>
+    /// Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk.
+    /// </summary>
+    public const int QueueFailureBytesMax = 67108864;
+
     /// <summary>Ms, per 213.</summary>
     public const long QueueRetryDelayMsMax = 31536000000;
 

@@ -168,6 +168,11 @@ public static partial class Methods
         {
             return Show(await client.Queue.LargestGroupsAsync(Parse<string>(v["route"]!), new QueueLargestGroupsOptions { Limit = v["limit"] is { } _someLimit ? Parse<uint>(_someLimit) : default(uint) }, cancellationToken).ConfigureAwait(false));
         }
+        if (name == "queue.failures")
+        {
+            var r = await client.Queue.FailuresAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueFailuresOptions {  }, cancellationToken).ConfigureAwait(false);
+            return ShowList(r.Select(each => Show(each)));
+        }
         if (name == "stream.delete")
         {
             await client.Stream.DeleteAsync(Parse<string>(v["route"]!), new StreamDeleteOptions {  }, cancellationToken).ConfigureAwait(false);
@@ -575,6 +580,17 @@ public static partial class Methods
     {
         ["groups"] = ShowList(r.Groups.Select(each => Show(each))),
         ["truncated"] = ShowValue(r.Truncated),
+    };
+
+    private static JsonNode Show(QueueJobFailure r) => new JsonObject
+    {
+        ["failed_at"] = ShowValue(r.FailedAt),
+        ["attempt"] = ShowValue(r.Attempt),
+        ["service"] = ShowValue(r.Service),
+        ["address"] = ShowValue(r.Address),
+        ["reason"] = ShowValue(r.Reason),
+        ["causes"] = ShowValue(r.Causes),
+        ["trace"] = ShowValue(r.Trace),
     };
 
     private static JsonNode Show(StreamLocation r) => new JsonObject

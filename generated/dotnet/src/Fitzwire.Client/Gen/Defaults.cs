@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xfbfca2449c80b711;
+    public const ulong SpecFingerprint = 0x1fb63eb27ea7b18d;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

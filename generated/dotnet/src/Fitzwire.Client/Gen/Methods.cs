@@ -716,6 +716,18 @@ public sealed record QueueLargestGroups
     public required bool Truncated { get; init; }
 }
 
+/// <summary>One failed attempt of a job.</summary>
+/// <param name="FailedAt">When the broker learned of it. It is truncated to milliseconds.</param>
+/// <param name="Attempt">The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.</param>
+/// <param name="Service">The worker's service name, or empty. The limit is 128 bytes (service_name_max).</param>
+/// <param name="Address">The worker's network address, or empty if that is unknown. The limit is 128 bytes (service_name_max).</param>
+/// <param name="Reason">The worker's error, or how the attempt was lost. The limit is 1024 bytes (queue_reason_bytes_max).</param>
+/// <param name="Causes">The errors that the reason wraps or groups, one on each line, or empty. The limit is 1024 bytes (queue_reason_bytes_max).</param>
+/// <param name="Trace">The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max).</param>
+public sealed record QueueJobFailure(DateTimeOffset FailedAt, uint Attempt, string Service, string Address, string Reason, string Causes, string Trace)
+{
+}
+
 /// <summary>The result of stream.locate.</summary>
 public sealed record StreamLocation
 {
@@ -2691,6 +2703,39 @@ public partial class QueueClient
     }
 }
 
+/// <summary>The options of queue.failures.</summary>
+public sealed record QueueFailuresOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and stack
+    /// trace. It needs consume access, because a trace can show what a sender must not see. It fails with
+    /// conn.unsupported if the broker lacks the capability job_history.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// storage.corrupt.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID of the job.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<IReadOnlyList<QueueJobFailure>> FailuresAsync(string route, ulong messageId, QueueFailuresOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueFailuresRequest Request() => Failures.Before("queue.failures", route, () =>
+        {
+            return new Wire.QueueFailuresRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        Wire.QueueFailuresReply _reply = await Engine.AskAsync(Wire.Operations.QueueFailures, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return _reply.Failures.Select(item => Conversions.Decode(item)).ToArray();
+    }
+}
+
 /// <summary>The options of stream.delete.</summary>
 public sealed record StreamDeleteOptions
 {
@@ -3522,6 +3567,9 @@ internal static partial class Conversions
 
     public static QueueLargestGroups DecodeQueueLargestGroups(Wire.QueueLargestGroupsReply r) =>
         new QueueLargestGroups() { Groups = r.Groups.Select(item => Conversions.Decode(item)).ToArray(), Truncated = r.Truncated };
+
+    public static QueueJobFailure Decode(Wire.QueueJobFailure r) =>
+        new QueueJobFailure(Conversions.Instant(r.FailedAt), r.Attempt, r.Service, r.Address, r.Reason, r.Causes, r.Trace) {  };
 
     public static StreamLocation DecodeStreamLocation(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };

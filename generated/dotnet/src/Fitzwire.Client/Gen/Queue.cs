@@ -514,6 +514,18 @@ internal sealed record QueueSettlement
 
     /// <summary>The pause applies to the whole queue, even if the job has a group.</summary>
     public bool? PauseQueue { get; init; }
+
+    /// <summary>
+    /// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    /// can read them; at most queue_reason_bytes_max bytes.
+    /// </summary>
+    public string? Causes { get; init; }
+
+    /// <summary>
+    /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    /// bytes.
+    /// </summary>
+    public string? Trace { get; init; }
 }
 
 internal static partial class Codecs
@@ -1012,6 +1024,61 @@ internal static partial class Codecs
         ulong? _heldBy = r.Flag() ? r.U64() : null;
         ulong? _notBefore = r.Flag() ? r.U64() : null;
         return new() { Cause = _cause, HeldBy = _heldBy, NotBefore = _notBefore };
+    }
+}
+
+/// <summary>One failed attempt of a job.</summary>
+internal sealed record QueueJobFailure
+{
+    /// <summary>When the broker learned of it.</summary>
+    public required ulong FailedAt { get; init; }
+
+    /// <summary>
+    /// The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated.
+    /// </summary>
+    public required uint Attempt { get; init; }
+
+    /// <summary>The worker's service name, or empty; at most service_name_max bytes.</summary>
+    public required string Service { get; init; }
+
+    /// <summary>The worker's network address, or empty if that is unknown; at most service_name_max bytes.</summary>
+    public required string Address { get; init; }
+
+    /// <summary>The worker's error, or how the attempt was lost; at most queue_reason_bytes_max bytes.</summary>
+    public required string Reason { get; init; }
+
+    /// <summary>
+    /// The errors that the reason wraps or groups, one on each line, or empty; at most queue_reason_bytes_max bytes.
+    /// </summary>
+    public required string Causes { get; init; }
+
+    /// <summary>The stack trace, or empty; at most queue_trace_bytes_max bytes.</summary>
+    public required string Trace { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueJobFailure(Writer w, QueueJobFailure v)
+    {
+        w.Field("failed_at", "").U64(v.FailedAt);
+        w.Field("attempt", "").U32(v.Attempt);
+        w.Field("service", "service_name_max").Text(v.Service, Bounds.ServiceNameMax);
+        w.Field("address", "service_name_max").Text(v.Address, Bounds.ServiceNameMax);
+        w.Field("reason", "queue_reason_bytes_max").Text(v.Reason, Bounds.QueueReasonBytesMax);
+        w.Field("causes", "queue_reason_bytes_max").Text(v.Causes, Bounds.QueueReasonBytesMax);
+        w.Field("trace", "queue_trace_bytes_max").Text(v.Trace, Bounds.QueueTraceBytesMax);
+    }
+
+    public static QueueJobFailure ReadQueueJobFailure(Reader r)
+    {
+        ulong _failedAt = r.U64();
+        uint _attempt = r.U32();
+        string _service = r.Text(Bounds.ServiceNameMax);
+        string _address = r.Text(Bounds.ServiceNameMax);
+        string _reason = r.Text(Bounds.QueueReasonBytesMax);
+        string _causes = r.Text(Bounds.QueueReasonBytesMax);
+        string _trace = r.Text(Bounds.QueueTraceBytesMax);
+        return new() { FailedAt = _failedAt, Attempt = _attempt, Service = _service, Address = _address, Reason = _reason, Causes = _causes, Trace = _trace };
     }
 }
 
@@ -1701,6 +1768,51 @@ internal static partial class Codecs
         ulong? _pause = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueWorkerPauseMsMax) : null;
         bool? _pauseQueue = r.Flag() ? r.Flag() : null;
         return new() { Index = _index, Pause = _pause, PauseQueue = _pauseQueue };
+    }
+}
+
+/// <summary>The fields of one settlement that need job_history.</summary>
+internal sealed record QueueSettlementJobHistory
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    /// can read them; at most queue_reason_bytes_max bytes.
+    /// </summary>
+    public string? Causes { get; init; }
+
+    /// <summary>
+    /// For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    /// bytes.
+    /// </summary>
+    public string? Trace { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueSettlementJobHistory(Writer w, QueueSettlementJobHistory v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Causes is not null);
+        if (v.Causes is { } _causes)
+        {
+            w.Field("causes", "queue_reason_bytes_max").Text(_causes, Bounds.QueueReasonBytesMax);
+        }
+        w.Flag(v.Trace is not null);
+        if (v.Trace is { } _trace)
+        {
+            w.Field("trace", "queue_trace_bytes_max").Text(_trace, Bounds.QueueTraceBytesMax);
+        }
+    }
+
+    public static QueueSettlementJobHistory ReadQueueSettlementJobHistory(Reader r)
+    {
+        uint _index = r.U32();
+        string? _causes = r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
+        string? _trace = r.Flag() ? r.Text(Bounds.QueueTraceBytesMax) : null;
+        return new() { Index = _index, Causes = _causes, Trace = _trace };
     }
 }
 
@@ -2979,7 +3091,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleRequest
 {
@@ -3018,37 +3130,50 @@ internal static partial class Codecs
                 new QueueSettlementJobSteering { Index = index, Pause = one.Pause, PauseQueue = one.PauseQueue },
             _ => null,
         });
+        var _settlementsJobHistory_split = Writer.Split(v.Settlements, (item, index) => item switch
+        {
+            QueueSettlement one when one.Causes is not null || one.Trace is not null =>
+                new QueueSettlementJobHistory { Index = index, Causes = one.Causes, Trace = one.Trace },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("settlements", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Settlements.Count);
         w.List(v.Settlements, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlement);
-        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null) w.Flag(v.Unconfirmed is not null);
+        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(v.Unconfirmed is not null);
         if (v.Unconfirmed is { } _unconfirmed)
         {
             w.Field("unconfirmed", "queue_batch_max");
             w.U32((uint)_unconfirmed.Count);
             w.List(_unconfirmed, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("unconfirmed", "").U64(v));
         }
-        if (_settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null) w.Flag(_settlementsJobControl_split is not null);
+        if (_settlementsJobControl_split is not null || _settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobControl_split is not null);
         if (_settlementsJobControl_split is { } _settlementsJobControl)
         {
             w.Field("settlements_job_control", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobControl.Count);
             w.List(_settlementsJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobControl);
         }
-        if (_settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null) w.Flag(_settlementsJobEndings_split is not null);
+        if (_settlementsJobEndings_split is not null || _settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobEndings_split is not null);
         if (_settlementsJobEndings_split is { } _settlementsJobEndings)
         {
             w.Field("settlements_job_endings", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobEndings.Count);
             w.List(_settlementsJobEndings, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobEndings);
         }
-        if (_settlementsJobSteering_split is not null) w.Flag(_settlementsJobSteering_split is not null);
+        if (_settlementsJobSteering_split is not null || _settlementsJobHistory_split is not null) w.Flag(_settlementsJobSteering_split is not null);
         if (_settlementsJobSteering_split is { } _settlementsJobSteering)
         {
             w.Field("settlements_job_steering", "queue_batch_max", "record_value_max");
             w.U32((uint)_settlementsJobSteering.Count);
             w.List(_settlementsJobSteering, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobSteering);
+        }
+        if (_settlementsJobHistory_split is not null) w.Flag(_settlementsJobHistory_split is not null);
+        if (_settlementsJobHistory_split is { } _settlementsJobHistory)
+        {
+            w.Field("settlements_job_history", "queue_batch_max", "record_value_max");
+            w.U32((uint)_settlementsJobHistory.Count);
+            w.List(_settlementsJobHistory, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobHistory);
         }
     }
 
@@ -3093,13 +3218,25 @@ internal static partial class Codecs
                     _ => null,
                 });
         }
+        if (r.More && r.Flag())
+        {
+            _settlements = r.Merge(
+                _settlements,
+                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobHistory),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueSettlement one => one with { Causes = later.Causes, Trace = later.Trace },
+                    _ => null,
+                });
+        }
         return new() { Route = _route, Settlements = _settlements, Unconfirmed = _unconfirmed };
     }
 }
 
 /// <summary>
 /// End reservations in one queue, each with its outcome. It is safe to resend.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueSettleReply
 {
@@ -5695,6 +5832,63 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Read the stored failures of a job.
+/// Rules: Q-201.
+/// </summary>
+internal sealed record QueueFailuresRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the job.</summary>
+    public required ulong MessageId { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueFailuresRequest(Writer w, QueueFailuresRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+    }
+
+    public static QueueFailuresRequest ReadQueueFailuresRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        return new() { Route = _route, MessageId = _messageId };
+    }
+}
+
+/// <summary>
+/// Read the stored failures of a job.
+/// Rules: Q-201.
+/// </summary>
+internal sealed record QueueFailuresReply
+{
+    /// <summary>The failures; at most queue_failures_max items, at most reply_value_max bytes.</summary>
+    public required IReadOnlyList<QueueJobFailure> Failures { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueFailuresReply(Writer w, QueueFailuresReply v)
+    {
+        w.U8(0);
+        w.Field("failures", "queue_failures_max", "reply_value_max");
+        w.U32((uint)v.Failures.Count);
+        w.List(v.Failures, Bounds.QueueFailuresMax, Bounds.ReplyValueMax, WriteQueueJobFailure);
+    }
+
+    public static QueueFailuresReply ReadQueueFailuresReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        IReadOnlyList<QueueJobFailure> _failures = r.List(r.U32(), 32, Bounds.QueueFailuresMax, Bounds.ReplyValueMax, ReadQueueJobFailure);
+        return new() { Failures = _failures };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -5970,7 +6164,7 @@ internal static partial class Operations
     /// <summary>
     /// End reservations in one queue, each with its outcome. It is safe to resend.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueSettleRequest, QueueSettleReply> QueueSettle = new()
     {
@@ -5981,7 +6175,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0),
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Unstarted: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Undecodable: not null }) ? Capability.JobEndings : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Pause: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { PauseQueue: not null }) ? Capability.JobSteering : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Causes: not null }) ? Capability.JobHistory : 0) | (request.Settlements.Any(item => item is Wire.QueueSettlement { Trace: not null }) ? Capability.JobHistory : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };
@@ -6546,6 +6740,25 @@ internal static partial class Operations
         Needs = request => Capability.JobStates,
         Request = new(Codecs.WriteQueueLargestGroupsRequest, Codecs.ReadQueueLargestGroupsRequest),
         Reply = new(Codecs.WriteQueueLargestGroupsReply, Codecs.ReadQueueLargestGroupsReply),
+    };
+
+    /// <summary>
+    /// Read the stored failures of a job.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// storage.corrupt.
+    /// Rules: Q-201.
+    /// </summary>
+    public static readonly Operation<QueueFailuresRequest, QueueFailuresReply> QueueFailures = new()
+    {
+        Name = "queue.failures",
+        Domain = "queue",
+        Type = 265,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobHistory,
+        Request = new(Codecs.WriteQueueFailuresRequest, Codecs.ReadQueueFailuresRequest),
+        Reply = new(Codecs.WriteQueueFailuresReply, Codecs.ReadQueueFailuresReply),
     };
 
     /// <summary>

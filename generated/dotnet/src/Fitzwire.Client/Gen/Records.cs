@@ -181,6 +181,8 @@ internal static class Records
         RecordCodec.Of("queue.drop_dead_letter", 263, true, true, Operations.QueueDropDeadLetter.Reply),
         RecordCodec.Of("queue.largest_groups", 264, false, false, Operations.QueueLargestGroups.Request),
         RecordCodec.Of("queue.largest_groups", 264, true, true, Operations.QueueLargestGroups.Reply),
+        RecordCodec.Of("queue.failures", 265, false, false, Operations.QueueFailures.Request),
+        RecordCodec.Of("queue.failures", 265, true, true, Operations.QueueFailures.Reply),
         RecordCodec.Of("queue.notify", 209, true, false, Messages.QueueNotify),
         RecordCodec.Of("queue.recall", 224, true, false, Messages.QueueRecall),
         RecordCodec.Of("stream.begin", 600, false, false, Operations.StreamBegin.Request),

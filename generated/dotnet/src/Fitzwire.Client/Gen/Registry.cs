@@ -99,6 +99,7 @@ internal static class Registry
         262 => RecordClass.Request,
         263 => RecordClass.Request,
         264 => RecordClass.Request,
+        265 => RecordClass.Request,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,

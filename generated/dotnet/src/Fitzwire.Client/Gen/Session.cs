@@ -138,12 +138,15 @@ internal enum Capability : ulong
     /// waiting jobs.
     /// </summary>
     JobStates = 0x20000000000,
+
+    /// <summary>The failures of a job, with their causes and stack traces.</summary>
+    JobHistory = 0x40000000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x3ffffff000f;
+    public const Capability Announced = (Capability)0x7ffffff000f;
 }
 
 internal static class Refusals

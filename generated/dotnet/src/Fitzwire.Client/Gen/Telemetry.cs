@@ -252,6 +252,9 @@ public static class FitzTelemetry
     /// <summary>List the groups that have the most waiting jobs.</summary>
     public const string QueueLargestGroupsOperation = "queue.largest_groups";
 
+    /// <summary>Read the stored failures of a job.</summary>
+    public const string QueueFailuresOperation = "queue.failures";
+
     /// <summary>Remove a resource with all its records.</summary>
     public const string StreamDeleteOperation = "stream.delete";
 

@@ -664,6 +664,15 @@ QUEUE_HEADERS_BYTES_MAX: Final = 8192
 QUEUE_REASON_BYTES_MAX: Final = 1024
 """Bytes, per reason of a retry or a dead letter."""
 
+QUEUE_TRACE_BYTES_MAX: Final = 8192
+"""Bytes, per stack trace of a failure."""
+
+QUEUE_FAILURES_MAX: Final = 5
+"""Stored failures, per job."""
+
+QUEUE_FAILURE_BYTES_MAX: Final = 67108864
+"""Bytes of stored failures, 0 for none, per family, and at most an eighth of its quota or share of the disk."""
+
 QUEUE_RETRY_DELAY_MS_MAX: Final = 31536000000
 """Ms, per 213."""
 

@@ -15,6 +15,7 @@ from .queue_methods import (
     QueueEntry,
     QueueHeldSlot,
     QueueInfo,
+    QueueJobFailure,
     QueueJobRecord,
     QueueJobWait,
     QueueKeyLimits,
@@ -337,6 +338,18 @@ def show_queue_largest_groups(r: QueueLargestGroups) -> Any:
     return {
         "groups": [show_queue_large_group(one) for one in r.groups],
         "truncated": str(r.truncated).lower(),
+    }
+
+
+def show_queue_job_failure(r: QueueJobFailure) -> Any:
+    return {
+        "failed_at": str(_encode_instant("failed_at", r.failed_at)),
+        "attempt": str(r.attempt),
+        "service": r.service,
+        "address": r.address,
+        "reason": r.reason,
+        "causes": r.causes,
+        "trace": r.trace,
     }
 
 
@@ -897,6 +910,16 @@ async def call_Queue_largest_groups(client: Client, v: dict[str, Any]) -> Any:
     return show_queue_largest_groups(await client.queue.largest_groups(**given))
 
 
+async def call_Queue_failures(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    r = await client.queue.failures(**given)
+    return [show_queue_job_failure(one) for one in r]
+
+
 async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
@@ -1122,6 +1145,7 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.retry_dead": call_Queue_retry_dead,
     "queue.drop_dead": call_Queue_drop_dead,
     "queue.largest_groups": call_Queue_largest_groups,
+    "queue.failures": call_Queue_failures,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
     "stream.create_consumer": call_Stream_create_consumer,

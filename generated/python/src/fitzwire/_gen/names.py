@@ -141,6 +141,7 @@ OperationName: TypeAlias = Literal[
     "queue.retry_dead",
     "queue.drop_dead",
     "queue.largest_groups",
+    "queue.failures",
     "stream.delete",
     "stream.locate",
     "stream.create_consumer",

@@ -19,6 +19,7 @@ from .bounds import (
     QUEUE_BODY_MAX,
     QUEUE_DELAY_SECS_MAX,
     QUEUE_ERROR_TYPE_BYTES_MAX,
+    QUEUE_FAILURES_MAX,
     QUEUE_GROUP_BYTES_MAX,
     QUEUE_HEADERS_BYTES_MAX,
     QUEUE_HEADERS_MAX,
@@ -37,6 +38,7 @@ from .bounds import (
     QUEUE_RESULT_BYTES_MAX,
     QUEUE_RETRY_DELAY_MS_MAX,
     QUEUE_STEP_NAME_BYTES_MAX,
+    QUEUE_TRACE_BYTES_MAX,
     QUEUE_UNIQUE_BYTES_MAX,
     QUEUE_WAITS_BYTES_MAX,
     QUEUE_WAIT_CAUSES_MAX,
@@ -45,6 +47,7 @@ from .bounds import (
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
+    SERVICE_NAME_MAX,
 )
 from .routes import QUEUE_ROUTES
 from .session import Capability
@@ -443,6 +446,14 @@ class QueueSettlement:
     """
     pause_queue: bool | None = None
     """The pause applies to the whole queue, even if the job has a group."""
+    causes: str | None = None
+    """For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    can read them; at most queue_reason_bytes_max bytes.
+    """
+    trace: str | None = None
+    """For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    bytes.
+    """
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -874,6 +885,55 @@ def read_queue_job_wait(r: Reader) -> QueueJobWait:
     _held_by = r.u64() if r.flag() else None
     _not_before = r.u64() if r.flag() else None
     return QueueJobWait(cause=_cause, held_by=_held_by, not_before=_not_before)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueJobFailure:
+    """One failed attempt of a job."""
+
+    failed_at: int
+    """When the broker learned of it."""
+    attempt: int
+    """The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated."""
+    service: str
+    """The worker's service name, or empty; at most service_name_max bytes."""
+    address: str
+    """The worker's network address, or empty if that is unknown; at most service_name_max bytes."""
+    reason: str
+    """The worker's error, or how the attempt was lost; at most queue_reason_bytes_max bytes."""
+    causes: str
+    """The errors that the reason wraps or groups, one on each line, or empty; at most queue_reason_bytes_max bytes."""
+    trace: str
+    """The stack trace, or empty; at most queue_trace_bytes_max bytes."""
+
+
+def write_queue_job_failure(w: Writer, v: QueueJobFailure) -> None:
+    w.field("failed_at", "").u64(v.failed_at)
+    w.field("attempt", "").u32(v.attempt)
+    w.field("service", "service_name_max").text(v.service, SERVICE_NAME_MAX)
+    w.field("address", "service_name_max").text(v.address, SERVICE_NAME_MAX)
+    w.field("reason", "queue_reason_bytes_max").text(v.reason, QUEUE_REASON_BYTES_MAX)
+    w.field("causes", "queue_reason_bytes_max").text(v.causes, QUEUE_REASON_BYTES_MAX)
+    w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
+
+
+def read_queue_job_failure(r: Reader) -> QueueJobFailure:
+    _failed_at = r.u64()
+    _attempt = r.u32()
+    _service = r.text(SERVICE_NAME_MAX)
+    _address = r.text(SERVICE_NAME_MAX)
+    _reason = r.text(QUEUE_REASON_BYTES_MAX)
+    _causes = r.text(QUEUE_REASON_BYTES_MAX)
+    _trace = r.text(QUEUE_TRACE_BYTES_MAX)
+    return QueueJobFailure(
+        failed_at=_failed_at,
+        attempt=_attempt,
+        service=_service,
+        address=_address,
+        reason=_reason,
+        causes=_causes,
+        trace=_trace,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1417,6 +1477,39 @@ def read_queue_settlement_job_steering(r: Reader) -> QueueSettlementJobSteering:
     _pause = r.within(r.u64(), 1, QUEUE_WORKER_PAUSE_MS_MAX) if r.flag() else None
     _pause_queue = r.flag() if r.flag() else None
     return QueueSettlementJobSteering(index=_index, pause=_pause, pause_queue=_pause_queue)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueSettlementJobHistory:
+    """The fields of one settlement that need job_history."""
+
+    index: int
+    """The item, from 0."""
+    causes: str | None = None
+    """For retry and reject. The errors that the reason wraps or groups, one on each line. Only consumers and operators
+    can read them; at most queue_reason_bytes_max bytes.
+    """
+    trace: str | None = None
+    """For retry and reject. The stack trace. Only consumers and operators can read it; at most queue_trace_bytes_max
+    bytes.
+    """
+
+
+def write_queue_settlement_job_history(w: Writer, v: QueueSettlementJobHistory) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.causes is not None)
+    if v.causes is not None:
+        w.field("causes", "queue_reason_bytes_max").text(v.causes, QUEUE_REASON_BYTES_MAX)
+    w.flag(v.trace is not None)
+    if v.trace is not None:
+        w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
+
+
+def read_queue_settlement_job_history(r: Reader) -> QueueSettlementJobHistory:
+    _index = r.u32()
+    _causes = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
+    _trace = r.text(QUEUE_TRACE_BYTES_MAX) if r.flag() else None
+    return QueueSettlementJobHistory(index=_index, causes=_causes, trace=_trace)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2439,7 +2532,7 @@ def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueSettleRequest:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+    Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
     """
 
     route: str
@@ -2468,6 +2561,11 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         if item.pause is not None or item.pause_queue is not None:
             _settlements_job_steering.append(QueueSettlementJobSteering(index=index, pause=item.pause, pause_queue=item.pause_queue))
     _settlements_job_steering = _settlements_job_steering or None
+    _settlements_job_history: list[QueueSettlementJobHistory] | None = []
+    for index, item in enumerate(v.settlements):
+        if item.causes is not None or item.trace is not None:
+            _settlements_job_history.append(QueueSettlementJobHistory(index=index, causes=item.causes, trace=item.trace))
+    _settlements_job_history = _settlements_job_history or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
     w.u32(len(v.settlements))
@@ -2477,27 +2575,34 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         w.field("unconfirmed", "queue_batch_max")
         w.u32(len(v.unconfirmed))
         w.items(v.unconfirmed, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("unconfirmed", "").u64(v))
-    elif _settlements_job_control is not None or _settlements_job_endings is not None or _settlements_job_steering is not None:
+    elif _settlements_job_control is not None or _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None:
         w.flag(False)
     if _settlements_job_control is not None:
         w.flag(True)
         w.field("settlements_job_control", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_control))
         w.items(_settlements_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_control)
-    elif _settlements_job_endings is not None or _settlements_job_steering is not None:
+    elif _settlements_job_endings is not None or _settlements_job_steering is not None or _settlements_job_history is not None:
         w.flag(False)
     if _settlements_job_endings is not None:
         w.flag(True)
         w.field("settlements_job_endings", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_endings))
         w.items(_settlements_job_endings, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_endings)
-    elif _settlements_job_steering is not None:
+    elif _settlements_job_steering is not None or _settlements_job_history is not None:
         w.flag(False)
     if _settlements_job_steering is not None:
         w.flag(True)
         w.field("settlements_job_steering", "queue_batch_max", "record_value_max")
         w.u32(len(_settlements_job_steering))
         w.items(_settlements_job_steering, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_steering)
+    elif _settlements_job_history is not None:
+        w.flag(False)
+    if _settlements_job_history is not None:
+        w.flag(True)
+        w.field("settlements_job_history", "queue_batch_max", "record_value_max")
+        w.u32(len(_settlements_job_history))
+        w.items(_settlements_job_history, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_history)
 
 
 def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
@@ -2515,13 +2620,17 @@ def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
         for later, item in r.later(_settlements, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_steering)):
             item.pause = later.pause
             item.pause_queue = later.pause_queue
+    if r.more and r.flag():
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_history)):
+            item.causes = later.causes
+            item.trace = later.trace
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueSettleReply:
     """End reservations in one queue, each with its outcome. It is safe to resend.
-    Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+    Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
     """
 
     stale: tuple[int, ...]
@@ -4577,6 +4686,52 @@ def read_queue_largest_groups_reply(r: Reader) -> QueueLargestGroupsReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueFailuresRequest:
+    """Read the stored failures of a job.
+    Rules: Q-201.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the job."""
+
+
+def write_queue_failures_request(w: Writer, v: QueueFailuresRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_failures_request(r: Reader) -> QueueFailuresRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueFailuresRequest(route=_route, message_id=_message_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueFailuresReply:
+    """Read the stored failures of a job.
+    Rules: Q-201.
+    """
+
+    failures: tuple[QueueJobFailure, ...]
+    """The failures; at most queue_failures_max items, at most reply_value_max bytes."""
+
+
+def write_queue_failures_reply(w: Writer, v: QueueFailuresReply) -> None:
+    w.u8(0)
+    w.field("failures", "queue_failures_max", "reply_value_max")
+    w.u32(len(v.failures))
+    w.items(v.failures, QUEUE_FAILURES_MAX, REPLY_VALUE_MAX, write_queue_job_failure)
+
+
+def read_queue_failures_reply(r: Reader) -> QueueFailuresReply:
+    r.constant(r.u8(), 0)
+    _failures = r.items(r.u32(), 32, QUEUE_FAILURES_MAX, REPLY_VALUE_MAX, read_queue_job_failure)
+    return QueueFailuresReply(failures=_failures)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -4820,13 +4975,13 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0),
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.unstarted is not None for item in request.settlements) else 0) | (Capability.JOB_ENDINGS if any(item.undecodable is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause is not None for item in request.settlements) else 0) | (Capability.JOB_STEERING if any(item.pause_queue is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.causes is not None for item in request.settlements) else 0) | (Capability.JOB_HISTORY if any(item.trace is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )
 """End reservations in one queue, each with its outcome. It is safe to resend.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-Rules: Q-17, Q-47, Q-48, Q-62, Q-108.
+Rules: Q-17, Q-47, Q-48, Q-62, Q-108, Q-200.
 """
 
 QUEUE_PEEK: Final[Operation[QueuePeekRequest, QueuePeekReply]] = Operation(
@@ -5328,6 +5483,23 @@ QUEUE_LARGEST_GROUPS: Final[Operation[QueueLargestGroupsRequest, QueueLargestGro
 """List the groups that have the most waiting jobs.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 Rules: Q-189.
+"""
+
+QUEUE_FAILURES: Final[Operation[QueueFailuresRequest, QueueFailuresReply]] = Operation(
+    name="queue.failures",
+    domain="queue",
+    type=265,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_HISTORY,
+    request=Codec(write=write_queue_failures_request, read=read_queue_failures_request),
+    reply=Codec(write=write_queue_failures_reply, read=read_queue_failures_reply),
+)
+"""Read the stored failures of a job.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+storage.corrupt.
+Rules: Q-201.
 """
 
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 
 from .._base.clock import Seconds
@@ -16,6 +16,7 @@ from .queue_methods import (
     QueueBatchSubmission,
     QueueEntry,
     QueueInfo,
+    QueueJobFailure,
     QueueJobRecord,
     QueueKeyLimits,
     QueueLargestGroups,
@@ -583,3 +584,14 @@ class BlockingQueueMethods(Domain):
         (queue_batch_max). The default is 10, and zero selects it.
         """
         return self._connection.run(lambda _client: _client.queue.largest_groups(route=route, limit=limit))
+
+    def failures(self, route: str, message_id: int | str) -> Sequence[QueueJobFailure]:
+        """Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and
+        stack trace. It needs consume access, because a trace can show what a sender must not see. It fails with
+        conn.unsupported if the broker lacks the capability job_history.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        storage.corrupt.
+        route: The queue.
+        message_id: The ID of the job.
+        """
+        return self._connection.run(lambda _client: _client.queue.failures(route=route, message_id=message_id))

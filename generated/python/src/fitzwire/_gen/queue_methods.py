@@ -42,6 +42,7 @@ from .queue import (
     QUEUE_ENQUEUE_BATCH,
     QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY,
     QUEUE_ENQUEUE_as_SUBMIT,
+    QUEUE_FAILURES,
     QUEUE_GET,
     QUEUE_GET_UNIQUE,
     QUEUE_INFO,
@@ -74,12 +75,14 @@ from .queue import (
     QueueEnqueueReply as WireQueueEnqueueReply,
     QueueEnqueueRequest as WireQueueEnqueueRequest,
     QueueEntry as WireQueueEntry,
+    QueueFailuresRequest as WireQueueFailuresRequest,
     QueueGetRequest as WireQueueGetRequest,
     QueueGetUniqueRequest as WireQueueGetUniqueRequest,
     QueueHeader as WireQueueHeader,
     QueueHeldSlot as WireQueueHeldSlot,
     QueueInfoReply as WireQueueInfoReply,
     QueueInfoRequest as WireQueueInfoRequest,
+    QueueJobFailure as WireQueueJobFailure,
     QueueJobRecord as WireQueueJobRecord,
     QueueJobWait as WireQueueJobWait,
     QueueKeyLimitsReply as WireQueueKeyLimitsReply,
@@ -1132,6 +1135,43 @@ def decode_queue_largest_groups(r: WireQueueLargestGroupsReply) -> QueueLargestG
 _queue_largest_groups_decode = decode_queue_largest_groups
 
 
+@_dataclass(frozen=True, slots=True)
+class QueueJobFailure:
+    """One failed attempt of a job."""
+
+    failed_at: Instant
+    """When the broker learned of it. It is truncated to milliseconds."""
+    attempt: int
+    """The number of the attempt. It starts again when a dead letter is retried, and a lost attempt may be repeated."""
+    service: str
+    """The worker's service name, or empty. The limit is 128 bytes (service_name_max)."""
+    address: str
+    """The worker's network address, or empty if that is unknown. The limit is 128 bytes (service_name_max)."""
+    reason: str
+    """The worker's error, or how the attempt was lost. The limit is 1024 bytes (queue_reason_bytes_max)."""
+    causes: str
+    """The errors that the reason wraps or groups, one on each line, or empty. The limit is 1024 bytes
+    (queue_reason_bytes_max).
+    """
+    trace: str
+    """The stack trace, or empty. The limit is 8192 bytes (queue_trace_bytes_max)."""
+
+
+def decode_queue_job_failure(r: WireQueueJobFailure) -> QueueJobFailure:
+    return QueueJobFailure(
+        failed_at=_decode_instant(r.failed_at),
+        attempt=r.attempt,
+        service=r.service,
+        address=r.address,
+        reason=r.reason,
+        causes=r.causes,
+        trace=r.trace,
+    )
+
+
+_queue_job_failure_decode = decode_queue_job_failure
+
+
 class QueueMethods:
     """The generated methods of the queue client."""
 
@@ -1962,3 +2002,20 @@ class QueueMethods:
                 limit=limit or None,
             )
         return _queue_largest_groups_decode(await self._engine.ask(QUEUE_LARGEST_GROUPS, _request))
+
+    async def failures(self, route: str, message_id: int | str) -> Sequence[QueueJobFailure]:
+        """Returns the first failure of a job and its latest four, the oldest first, each with its worker, causes and
+        stack trace. It needs consume access, because a trace can show what a sender must not see. It fails with
+        conn.unsupported if the broker lacks the capability job_history.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+        storage.corrupt.
+        route: The queue.
+        message_id: The ID of the job.
+        """
+        with _naming(QUEUE_FAILURES, route):
+            _request = WireQueueFailuresRequest(
+                route=route,
+                message_id=_encode_id("message_id", message_id),
+            )
+        _reply = await self._engine.ask(QUEUE_FAILURES, _request)
+        return tuple(_queue_job_failure_decode(_one) for _one in _reply.failures)

@@ -88,6 +88,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     262: "request",
     263: "request",
     264: "request",
+    265: "request",
     300: "request",
     301: "request",
     302: "push",

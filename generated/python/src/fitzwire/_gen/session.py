@@ -108,6 +108,8 @@ class Capability(IntFlag):
     """Why a job waits, retrying and dropping a dead letter, superseded dead letters, and a group's burst and limit of
     waiting jobs.
     """
+    JOB_HISTORY = 0x40000000000
+    """The failures of a job, with their causes and stack traces."""
 
 
 CODED_STATUS: Final = 1

@@ -580,6 +580,17 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Queue().LargestGroups(ctx, argRoute, o)
 		return _showQueueLargestGroups(r), err
+	case "queue.failures":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueFailuresOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Failures(ctx, argRoute, argMessageID, o)
+		var out any
+		out = convert(r, func(one fitz.QueueJobFailure) any { return _showQueueJobFailure(one) })
+		return out, err
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -1297,6 +1308,18 @@ func _showQueueLargestGroups(r fitz.QueueLargestGroups) any {
 	out := map[string]any{}
 	out["groups"] = convert(r.Groups, func(one fitz.QueueLargeGroup) any { return _showQueueLargeGroup(one) })
 	out["truncated"] = fmt.Sprint(r.Truncated)
+	return out
+}
+
+func _showQueueJobFailure(r fitz.QueueJobFailure) any {
+	out := map[string]any{}
+	out["failed_at"] = fmt.Sprint(r.FailedAt.UnixMilli())
+	out["attempt"] = fmt.Sprint(r.Attempt)
+	out["service"] = r.Service
+	out["address"] = r.Address
+	out["reason"] = r.Reason
+	out["causes"] = r.Causes
+	out["trace"] = r.Trace
 	return out
 }
 
