@@ -496,6 +496,7 @@ paths:
       - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
       - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
       - {name: step, type: string, bound: queue_step_name_bytes_max, example: approval, doc: "A step of that job, to get its value, or all its jobs in addition."}
+      - {name: values, type: bool, example: "true", doc: "If true, each step of that job has the start of its value, or its failure."}
     answers:
       - status: 200
         type: flow
@@ -1411,6 +1412,10 @@ types:
     fields:
       - {name: name, type: string, doc: "Its name."}
       - {name: state, type: string, values: [open, done, broken], doc: "Its state."}
+      - {name: created_at, type: string, optional: true, doc: "When it was first stored, RFC 3339. For a checkpoint, that is when its function returned."}
+      - {name: value, type: string, optional: true, doc: "With the parameter values, the first 200 bytes of its value in base64."}
+      - {name: value_size, type: u64, optional: true, doc: "With the parameter values, the bytes of the complete value."}
+      - {name: failure, type: string, optional: true, doc: "With the parameter values, the type of its error and the reason."}
       - {name: deadline, type: string, optional: true, doc: "When its sleep or timeout ends, RFC 3339."}
       - {name: timed_out, type: bool, optional: true, doc: "True if its deadline has ended it."}
       - {name: has_value, type: bool, optional: true, doc: "True if a checkpoint or a signal has given it a value."}

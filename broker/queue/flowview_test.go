@@ -1,12 +1,14 @@
 package queue_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/admindispatch"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -65,6 +67,27 @@ func TestDeepestFlowShowsItsCauseFromEveryJobAndResumes(t *testing.T) {
 	w.Advance(stallTime)
 	equal(t, retry(1), 0)
 	equal(t, w.pictured(1), `17 jobs, 0 suspended, 16 dead; 17 cancelled ""`)
+}
+
+func TestFlowHasTheStartsOfValuesOnlyOnRequest(t *testing.T) {
+	w, s, d := startFlow(t, nil)
+	s.set(d.MessageID, "answer", strings.Repeat("x", 300))
+	p := admindispatch.QueueFlow{Family: 1, Route: routeOf(jobs), ID: d.MessageID}
+	step := must(w.Queue().Admin().QueueFlow(t.Context(), &p)).Jobs[0].Steps[0]
+	equal(t, step.Value == "" && step.CreatedAt != "", true)
+	p.Values = true
+	step = must(w.Queue().Admin().QueueFlow(t.Context(), &p)).Jobs[0].Steps[0]
+	equal(t, len(must(base64.StdEncoding.DecodeString(step.Value))), 200)
+	equal(t, step.ValueSize, 300)
+}
+
+func TestFlowShowsAFailingChildAmongRunningOnes(t *testing.T) {
+	w, s, d := startFlow(t, nil)
+	last := s.fanOut(d, strings.Fields("a b c d e f g h")...)[7]
+	s.settle(outcome(last, wire.QueueOutcomeRetry, "timeout"))
+	flow := must(queue.FlowOf(t.Context(), w.Queue(), 1, routeOf(jobs), d.MessageID, ""))
+	child := flow.Jobs[len(flow.Jobs)-1]
+	equal(t, fmt.Sprintln(flow.Failing, child.ID, child.Failing, child.LastError), fmt.Sprintln(1, last.MessageID, true, "timeout"))
 }
 
 func TestSuspendedJobsAreCountedAndNeitherStallNorAge(t *testing.T) {

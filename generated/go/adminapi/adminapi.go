@@ -742,6 +742,14 @@ type FlowStep struct {
 	Name string `json:"name"`
 	// Its state.
 	State string `json:"state"`
+	// When it was first stored, RFC 3339. For a checkpoint, that is when its function returned.
+	CreatedAt string `json:"created_at,omitempty"`
+	// With the parameter values, the first 200 bytes of its value in base64.
+	Value string `json:"value,omitempty"`
+	// With the parameter values, the bytes of the complete value.
+	ValueSize uint64 `json:"value_size,omitempty"`
+	// With the parameter values, the type of its error and the reason.
+	Failure string `json:"failure,omitempty"`
 	// When its sleep or timeout ends, RFC 3339.
 	Deadline string `json:"deadline,omitempty"`
 	// True if its deadline has ended it.

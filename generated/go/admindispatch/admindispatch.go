@@ -352,6 +352,7 @@ type QueueFlow struct {
 	ID      uint64
 	Step    string
 	HasStep bool
+	Values  bool
 }
 
 // Parse reads them from a request.
@@ -363,6 +364,7 @@ func (p *QueueFlow) Parse(q Query) {
 		p.Step = q.Text("step", bounds.QueueStepNameBytesMax)
 		p.HasStep = true
 	}
+	p.Values = q.Flag("values")
 }
 
 // QueueFlowRetry are the parameters of /v1/queues/flow/retry.

@@ -154,7 +154,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/free":           {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/pause":          {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "group", "duration_ms"}},
 	"/v1/queues/resume":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "group"}},
-	"/v1/queues/flow":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "step"}},
+	"/v1/queues/flow":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "step", "values"}},
 	"/v1/queues/flow/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
 	"/v1/queues/groups/stopped": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},

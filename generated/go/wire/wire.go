@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x1fb63eb27ea7b18d
+	SpecFingerprint uint64 = 0x5e816d83a4a0dc8e
 	HelloVersion           = 1
 )
 

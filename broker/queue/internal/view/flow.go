@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -46,22 +45,17 @@ func (v Admin[F]) QueueFlow(ctx context.Context, p *admindispatch.QueueFlow) (ad
 	if picture.JobCount == 1 && picture.Jobs[0].State == adminapi.FlowJobStateUnknown {
 		return v.loneJob(number, r, id)
 	}
-	for i := range picture.Jobs {
-		picture.Jobs[i].LastError = source.lastError(picture.Jobs[i].ID)
-	}
-	var withValue *flow.Step
-	source.family.Do(func() {
-		if s := source.node(chosen.Ref).Step(step); s != nil && (s.HasValue || s.Failed) {
-			withValue = s
+	for i, job := range picture.Jobs {
+		picture.Jobs[i].LastError = source.lastError(job.ID)
+		if p.Values && job.ID == strconv.FormatUint(id, 10) {
+			if err := source.addValues(ctx, chosen.Ref, job.Steps); err != nil {
+				return picture, err
+			}
 		}
-	})
-	if withValue == nil {
-		return picture, nil
 	}
-	row, _, err := source.family.ReadStep(withValue)
+	row, err := source.readValue(chosen)
 	if row.Failed {
-		failure, _ := row.Failure() // reading has checked it
-		picture.Failure = strings.TrimPrefix(failure.ErrorType+": "+failure.Reason, ": ")
+		picture.Failure = failureText(&row)
 	} else {
 		picture.Value = base64.StdEncoding.EncodeToString(row.Value)
 	}
@@ -150,7 +144,7 @@ func adminStep(s *flow.Step, now wire.QueueStep) adminapi.FlowStep {
 	step := adminapi.FlowStep{
 		Name: s.Name, HasValue: s.HasValue, Children: s.Children, AllowFailure: s.AllowFailure,
 		State: now.State.String(), TimedOut: now.TimedOut && !s.Failed, HasFailure: s.Failed, Any: now.Any,
-		JobCount: now.Jobs, Completed: now.Completed, Failed: now.Failed,
+		JobCount: now.Jobs, Completed: now.Completed, Failed: now.Failed, CreatedAt: domain.FormatMs(s.CreatedMs),
 	}
 	if now.HasDeadline {
 		step.Deadline = domain.FormatMs(int64(now.Deadline))

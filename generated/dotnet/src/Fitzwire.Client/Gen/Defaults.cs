@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0x1fb63eb27ea7b18d;
+    public const ulong SpecFingerprint = 0x5e816d83a4a0dc8e;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
