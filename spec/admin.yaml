@@ -85,7 +85,7 @@ paths:
           schedule: {definitions: 4, subscriptions: 1}
           attachments: {files: 3, bytes: 21000000, missing: 0, uploads: 1, pipes: 0}
           tenants:
-            - {family: 1, connections: 15, storage_bytes: 31000000, storage_quota_bytes: 10737418240}
+            - {family: 1, connections: 15, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 10737418240}
           bounds:
             - {name: connections_max, used: 16, limit: 10000}
             - {name: inbound_total_bytes_max, used: 4096, limit: 134217728}
@@ -539,6 +539,24 @@ paths:
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Nothing was stored: the job does not exist or has too many steps, or the step has a value, has jobs or has timed out.", example: {error: {code: signal.rejected, message: "the step already has a value"}}}
       - {status: 503, type: failure, doc: "The store is not open, there is no room for the value, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_send:
+    path: /v1/queues/send
+    handler: queue
+    audit: change
+    guarded: true
+    changes: true
+    doc: "Sends one job to a queue, with the limits that apply to a client's send."
+    body: >-
+      The job as a JSON object, which is not logged. Every member is optional: body (base64), headers (a list of objects
+      with name and value), delay_ms, group, unique and priority.
+    body_bound: admin_body_bytes_max
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The queue. It is created if it does not exist."}
+    answers:
+      - {status: 200, type: changed, doc: "The job is synced to disk. The count is 1, or 0 if an unfinished job has its unique key.", example: {count: 1, bytes: 3, id: "7"}}
+      - {status: 400, type: failure, doc: A parameter or the job is missing or invalid., example: {error: {code: job.invalid, message: "priority must be from -100 to 100"}}}
+      - {status: 503, type: failure, doc: "The store is not open, the queue, group or storage quota is full, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_stopped_groups:
     path: /v1/queues/groups/stopped
     handler: queue
@@ -650,7 +668,7 @@ paths:
     parameters:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
     answers:
-      - {status: 200, type: tenant, doc: "The family is frozen, also after a restart.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true}}
+      - {status: 200, type: tenant, doc: "The family is frozen, also after a restart.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Another operation on the family is running, or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
@@ -665,7 +683,7 @@ paths:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: empty, type: string, example: "true", doc: "true thaws a family that has no data and no completed import. After a failed import, that loses its ids, fencing tokens and revocations."}
     answers:
-      - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0}}
+      - {status: 200, type: tenant, doc: "The family serves.", example: {family: 1, connections: 0, requests: 48200, jobs_waiting: 12, jobs_sent: 12, storage_bytes: 31000000, storage_quota_bytes: 0}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Another operation on the family is running, it has no data (family.empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the family's data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
@@ -696,7 +714,7 @@ paths:
       - {name: move, type: string, example: "true", doc: "true keeps the family's identity, so that stream positions stay valid. It needs the export of a frozen family."}
       - {name: bytes, type: string, example: "31000000", doc: "The size of the family in the body. With it, too little free space is found before anything is written."}
     answers:
-      - {status: 200, type: tenant, doc: "The import is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
+      - {status: 200, type: tenant, doc: "The import is synced to disk.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, data_id: 4503599627370497}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Another operation on the family is running, the family has data (family.not_empty), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 422, type: failure, doc: "The body is cut or corrupt, has a newer format, or does not match the parameters.", example: {error: {code: import.invalid, message: "nothing was imported: this is not a backup, or it comes from a newer fitzd"}}}
@@ -711,7 +729,7 @@ paths:
     parameters:
       - {name: number, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
     answers:
-      - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, empty: true, data_id: 4503599627370497}}
+      - {status: 200, type: tenant, doc: "The removal is synced to disk.", example: {family: 1, connections: 0, requests: 48200, storage_bytes: 31000000, storage_quota_bytes: 0, frozen: true, empty: true, data_id: 4503599627370497}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: number.invalid, message: "number must be a number, at least 1"}}}
       - {status: 409, type: failure, doc: "Another operation on the family is running, it is not frozen (family.not_frozen), or (cluster.upgrading) a node runs an older release.", example: {error: {code: family.busy, message: "another freeze, thaw, export, import or drop of the family is running"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
@@ -1120,7 +1138,14 @@ types:
     doc: What one family uses of the broker.
     fields:
       - {name: family, type: u32, doc: Its number.}
+      - {name: name, type: string, optional: true, doc: "Its name in family_names."}
       - {name: connections, type: u64, doc: "Its connections and retained sessions, which count for connections_max."}
+      - {name: requests, type: u64, optional: true, doc: "Requests of its clients to all domains so far, including rejected ones."}
+      - {name: jobs_waiting, type: u64, optional: true, doc: "Its backlog: the jobs that are ready, delayed or blocked."}
+      - {name: jobs_running, type: u64, optional: true, doc: "Its jobs that are reserved."}
+      - {name: jobs_dead, type: u64, optional: true, doc: "Its dead letters."}
+      - {name: jobs_sent, type: u64, optional: true, doc: "Jobs that its queues have accepted since they were loaded."}
+      - {name: jobs_removed, type: u64, optional: true, doc: "Jobs that were completed, cancelled, dropped or purged since its queues were loaded."}
       - {name: storage_bytes, type: u64, doc: "Space that its data takes. On disk this is an estimate."}
       - {name: storage_quota_bytes, type: u64, doc: "Its storage_quota, or 0 if it has none."}
       - {name: storage_problem, type: string, optional: true, doc: "Why this family cannot add data: its quota, or space that is reserved for other families."}
@@ -1529,6 +1554,7 @@ types:
       - {name: delayed, type: u64, optional: true, doc: "Requeued dead letters that still wait for the time that a send or a reschedule chose. They are part of count."}
       - {name: ready_at, type: string, optional: true, doc: "When the first of those is due, RFC 3339."}
       - {name: freed, type: u64, optional: true, doc: "With free_slots, the cancelled jobs whose slots were freed. They are not part of count."}
+      - {name: id, type: string, optional: true, doc: "After a send, the job's ID, or that of the unfinished job which has its unique key."}
   storage:
     doc: State of the store.
     fields:
@@ -1871,6 +1897,12 @@ types:
       - {name: name, type: string, optional: true, doc: "The name of the request's admin token, if it has one."}
       - {name: role, type: string, optional: true, values: [metrics, viewer, operator, admin], doc: "That token's role. In fitzd dev, every request has the role admin."}
       - {name: family, type: u32, optional: true, doc: "The only family that the token may see and change. Absent if it is for all."}
+      - {name: family_names, type: list<family_name>, optional: true, doc: "The names of the families that the token may see, by number. The role metrics gets none."}
+  family_name:
+    doc: An entry of the setting family_names.
+    fields:
+      - {name: family, type: u32, doc: The family's number.}
+      - {name: name, type: string, doc: Its name.}
   failure:
     doc: The body of every error response.
     fields:

@@ -433,6 +433,10 @@ bounds:
     {default: 1024, unit: "families", scope: "broker", chosen_by: local, operator_may_change: true, reaction: refuse,
      beyond: "configuration rejected",
      because: "the configuration is validated at startup"}
+  family_name_bytes_max:
+    {default: 64, unit: "bytes", scope: "name in family_names", chosen_by: local, reaction: refuse,
+     beyond: "configuration rejected",
+     because: "Every status has each family's name, and a table must have room for it."}
   jwks_keys_tried_max:
     {default: 4, unit: "keys", scope: "JWT without a key id", chosen_by: peer, reaction: refuse,
      beyond: "CONNECT is rejected; the issuer must name its key in kid",

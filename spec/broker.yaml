@@ -26,6 +26,7 @@ settings:
   issuers:            {type: list, flag: issuer, env: FITZ_ISSUERS, doc: "Accepted issuers of HS256 JWTs. Without any, the issuer must be the empty string."}
   audiences:          {type: list, default: "fitz,fitz-broker", flag: audience, env: FITZ_AUDIENCES, aliases: [FITZ_JWT_AUDIENCES, FITZ_JWT_AUDIENCE], doc: "Accepted JWT audiences; a JWT must name one."}
   families:           {type: number, default: 1, flag: families, env: FITZ_FAMILIES, aliases: [FITZ_ROUTE_FAMILIES], doc: "Number of families. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number."}
+  family_names:       {type: text_map, flag: family-name, env: FITZ_FAMILY_NAMES, doc: "Names by family (tenant) number, such as 2=Acme. The console and fitz status show them; they grant no access."}
   family_map:         {type: number_map, flag: family, env: FITZ_FAMILY_MAP, aliases: [FITZ_ROUTE_FAMILY_MAP], doc: Maps each value of the family claim to a family (tenant) number.}
   family_claim:       {type: text, default: tid, flag: family-claim, env: FITZ_FAMILY_CLAIM, aliases: [FITZ_ROUTE_FAMILY_CLAIM], doc: Claim that names the family.}
   organisation_claim: {type: text, flag: organisation-claim, env: FITZ_ORGANISATION_CLAIM, aliases: [FITZ_AUTH_ORG_CLAIM], doc: Claim that overrides the family claim when a JWT has it.}

@@ -11,6 +11,7 @@ metrics:
     - {name: fitz_accept_pauses_total, type: counter, doc: Times that connections_max was reached and accepting paused.}
     - {name: fitz_address_refusals_total, type: counter, doc: Connections reset because their address had reached connections_per_address_max.}
     - {name: fitz_family_connections, type: gauge, labels: [family], doc: "Connections and retained sessions of a family, which count for its share of connections_max."}
+    - {name: fitz_family_jobs, type: gauge, labels: [family, state], doc: "A family's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}
     - {name: fitz_family_storage_bytes, type: gauge, labels: [family], doc: "Space that a family's data takes. On disk this is an estimate."}
     - {name: fitz_family_storage_quota_bytes, type: gauge, labels: [family], doc: "A family's storage_quota, or 0 if it has none."}
     - {name: fitz_family_frozen, type: gauge, labels: [family], doc: "1 while a family turns its clients away, because it is frozen or being imported."}
@@ -213,6 +214,7 @@ metrics:
     - {name: fitz_received_bytes_total, type: counter, labels: [transport], doc: "Bytes of complete transport messages from sessions, their headers included."}
     - {name: fitz_sent_bytes_total, type: counter, labels: [transport], doc: Bytes written to session sockets.}
     - {name: fitz_records_received_total, type: counter, doc: Records received from sessions.}
+    - {name: fitz_family_requests_total, type: counter, labels: [family], doc: "Requests of a family's clients to all domains, including rejected ones and those of the HTTP API."}
     - {name: fitz_frames_sent_total, type: counter, doc: Transport messages handed to sockets.}
     - {name: fitz_malformed_requests_total, type: counter, doc: Requests answered as malformed.}
     - {name: fitz_dropped_records_total, type: counter, doc: Records that the protocol requires the broker to drop silently.}

@@ -97,7 +97,7 @@ func Handler(o Options) http.Handler {
 			w.Header().Set("Allow", "GET, HEAD")
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path is read-only: the method must be GET or HEAD")
 		default:
-			if path.Changes && r.URL.Path != settings.AdminPathFamilyImport && r.URL.Path != settings.AdminPathQueueSignal {
+			if path.Changes && !slices.Contains(contentPaths, r.URL.Path) {
 				if err := moveIDsToQuery(w, r); err != nil {
 					refuseError(w, err)
 					return

@@ -104,8 +104,15 @@ func (f queueFunctions) Queues(ctx context.Context, p *admindispatch.Queues, yie
 }
 
 func (queueFunctions) QueueDemand(context.Context, *admindispatch.QueueDemand) (adminapi.QueueDemand, error) {
-	return adminapi.QueueDemand{}, &rejection{http.StatusNotFound, "path.unknown", errors.New("this path needs Options.Queue")}
+	return adminapi.QueueDemand{}, errNeedsQueue
 }
+
+func (queueFunctions) QueueSend(context.Context, *admindispatch.QueueSend) (adminapi.Changed, error) {
+	return adminapi.Changed{}, errNeedsQueue
+}
+
+// errNeedsQueue answers the paths that have no function.
+var errNeedsQueue = &rejection{http.StatusNotFound, "path.unknown", errors.New("this path needs Options.Queue")}
 
 func (f queueFunctions) DeadLetters(
 	ctx context.Context, p *admindispatch.DeadLetters, yield func(adminapi.DeadLetter, func(io.Writer) error) bool,

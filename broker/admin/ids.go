@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
 // idsParameter is the one parameter that a body may have, because its list can exceed any URL. The
@@ -22,6 +23,9 @@ const idsParameter = "ids"
 
 // loggedIDsMax is how many ids of a change its line in the log lists.
 const loggedIDsMax = 1000
+
+// contentPaths are the changes whose body is content, and has no parameters.
+var contentPaths = []string{settings.AdminPathFamilyImport, settings.AdminPathQueueSignal, settings.AdminPathQueueSend}
 
 // moveIDsToQuery reads the body of a change, so that what follows finds all parameters in the URL. It
 // rejects any other member that the URL does not repeat, because that may be meant to limit the

@@ -42,6 +42,7 @@ func (o Options) queuePages() map[string]http.Handler {
 		settings.AdminPathQueuePurge:     changes(o, h.QueuePurge),
 		settings.AdminPathQueueRunNow:    changes(o, h.QueueRunNow),
 		settings.AdminPathQueueFreeSlots: changes(o, h.QueueFreeSlots),
+		settings.AdminPathQueueSend:      changes(o, h.QueueSend),
 		settings.AdminPathQueueSignal:    changes(o, h.QueueSignal),
 		settings.AdminPathQueueFlowRetry: changes(o, h.QueueFlowRetry),
 		settings.AdminPathDeadAdd:        changes(o, h.DeadAdd),

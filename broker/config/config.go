@@ -105,6 +105,7 @@ type Config struct {
 	AdminTokensFile, AdminTokensFrom string
 	Audit                            bool
 	AdminOpenReads                   bool               // on loopback, only the guarded paths ask for the admin token
+	FamilyNames                      map[uint32]string  // for display only
 	QueueMetrics                     []pattern.Selector // the queues that have metrics of their own
 	QueueResumeSet                   bool               // the operator has set queue_resume_ms, so it limits every client
 	Derived                          []string           // the limits that FitTo has changed
@@ -391,6 +392,7 @@ func (b *builder) build() {
 	principals := b.setting(settings.SettingPrincipalsFile)
 	c.PrincipalsFile, c.PrincipalsFrom = principals.text, principals.from
 	b.quotas()
+	b.familyNames()
 	b.adminToken()
 	named := b.setting(settings.SettingAdminTokensFile)
 	c.AdminTokensFile, c.AdminTokensFrom = named.text, named.from

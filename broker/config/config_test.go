@@ -91,6 +91,9 @@ func TestListFlagsSplitAsTheirVariables(t *testing.T) {
 		if s.Name == settings.SettingStorageQuota.Name {
 			value = "default=1GiB, 2=off"
 		}
+		if s.Name == settings.SettingFamilyNames.Name {
+			value = "1=Acme, 2=Globex Inc."
+		}
 		if s.Name == settings.SettingQueueMetrics.Name {
 			value = "queue://a/**, queue://b/*/c"
 		}

@@ -3,8 +3,10 @@ package queue
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
@@ -73,6 +75,32 @@ const statusBadRequest, statusConflict = 400, 409
 
 func invalid(name, text string) error {
 	return &admindispatch.Rejection{Status: statusBadRequest, Code: name + ".invalid", Err: errors.New(text)}
+}
+
+// QueueSend stores an operator's job as a client's is stored, and returns once it is durable.
+func (o operator) QueueSend(ctx context.Context, p *admindispatch.QueueSend) (adminapi.Changed, error) {
+	job, err := parseJob(p.Route, p.Body, o.domain.Limits)
+	if err != nil {
+		return adminapi.Changed{}, invalid("job", err.Error())
+	}
+	if last := o.domain.Store.Families(); p.Family > last { // no worker could ever receive the job
+		return adminapi.Changed{}, invalid("family", fmt.Sprintf("family must be from 1 to %d (the setting families)", last))
+	}
+	if reason := o.domain.Store.For(p.Family).Refusal(store.Adding); reason != "" {
+		return adminapi.Changed{}, errors.New(reason)
+	}
+	var s sent
+	rejection, err := o.domain.act(ctx, p.Family, sending(p.Route, job, &s))
+	switch {
+	case err != nil:
+		return adminapi.Changed{}, err
+	case rejection != nil && rejection.Code == wire.CodeQueueBadRequest:
+		return adminapi.Changed{}, invalid("job", rejection.Text)
+	case rejection != nil:
+		return adminapi.Changed{}, errors.New(rejection.Text)
+	}
+	size := uint64(len(job.value) - int(job.options.HeaderBytes))
+	return adminapi.Changed{Count: s.stored, Bytes: s.stored * size, ID: strconv.FormatUint(s.OnlyID(), 10)}, nil
 }
 
 // QueueSignal gives a step its value, or with Replace overwrites it.

@@ -149,6 +149,21 @@ func (d *Domain) send(
 	})
 }
 
+// sending returns the action that stores one job without files or an idempotency key, and fills in s. The
+// caller asks the store whether it accepts data (store.Adding).
+func sending(r pattern.Route, job Job, s *sent) action {
+	return func(f *family) (c change, _ *domain.Rejection) {
+		var p plan
+		jobs := []Job{job}
+		if rejection := cmp.Or(f.checkSend(&p, r, jobs, dedup.Verdict{}), p.checkGroups(f, r, jobs)); rejection != nil {
+			return c, rejection
+		}
+		*s = f.writeSend(&c.batch, r, jobs, dedup.Use{})
+		c.publish = func() { s.publish(f) }
+		return c, nil
+	}
+}
+
 // answerResend replies to a repeated request, no earlier than to its original.
 func (f *family) answerResend(request *domain.Pending, original rows.Receipt, within time.Duration) {
 	f.domain.metrics.DuplicatesTotal.Inc()

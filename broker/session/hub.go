@@ -83,6 +83,7 @@ type Hub struct {
 
 	families    uint32
 	connections *fair.Pool
+	requests    familyRequests
 	excluded    sync.Map     // families, as keys
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
@@ -140,6 +141,7 @@ func NewHub(o Options) *Hub {
 		tickets:      make(map[ticketKey]*ticket),
 	}
 	h.ended.L = &h.mu
+	h.requests.counts = make([]requestCount, o.Families)
 	h.budgets[answers] = tally{o.Limits.SessionAnswerFramesMax, o.Limits.SessionAnswerBytesMax}
 	h.budgets[notify] = tally{o.Limits.SessionNotifyFramesMax, o.Limits.SessionNotifyBytesMax}
 	h.budgets[rpc] = tally{o.Limits.SessionRPCFramesMax, o.Limits.SessionRPCBytesMax}

@@ -96,4 +96,5 @@ func (h *Hub) Sample() {
 	c := h.Census()
 	h.metrics.m.OutboundQueueLargestBytes.Set(float64(c.LargestBytes))
 	h.metrics.m.SessionsPaused.Set(float64(c.Paused))
+	h.requests.sample(h.metrics.m.FamilyRequestsTotal)
 }

@@ -406,6 +406,7 @@ func (s *Session) execute(call peer.Call, value, rest []byte, first bool) bool {
 	if label != 0 && !s.admit(label) {
 		return false
 	}
+	s.hub.requests.count(s.Family())
 	outcome := dispatch.Unknown
 	if !s.presentedTicket() || movesBlocks(typ) { // T-51
 		outcome = s.hub.domains.Dispatch(s, peer.Call{Type: typ, Label: label}, value)

@@ -215,6 +215,7 @@ func TestOpenAPI(t *testing.T) {
 	d.checkAlone()
 	d.checkData()
 	d.checkRejectedSignal()
+	d.checkSend()
 	d.checkConsole()
 	d.checkCluster()
 	d.checkRevocations()

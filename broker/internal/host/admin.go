@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -68,10 +69,21 @@ func (a *Acceptor) AdminRefused(reason string) {
 	a.Metrics.Broker.AdminRefusalsTotal.WithLabelValues(reason).Inc()
 }
 
+// familyNames returns the names of the families that a holder may look at, by number.
+func (h *Host) familyNames(holder admin.Holder) (names []adminapi.FamilyName) {
+	for _, family := range slices.Sorted(maps.Keys(h.Config.FamilyNames)) {
+		if holder.Sees(family) && holder.Has(settings.AdminRoleViewer) {
+			names = append(names, adminapi.FamilyName{Family: family, Name: h.Config.FamilyNames[family]})
+		}
+	}
+	return names
+}
+
 // PageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
 func (h *Host) PageAccess(l config.Listener, holder admin.Holder) adminapi.PageAccess {
 	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: h.adminTokenUse(l)}
 	access.Name, access.Role, access.Family = holder.Name, holder.Role, holder.Family
+	access.FamilyNames = h.familyNames(holder)
 	exists := func(has func(config.Listener) bool) bool {
 		return slices.ContainsFunc(h.Doors, func(d *Door) bool { return d.Config.Transport == config.TransportWebSocket && has(d.Config) })
 	}

@@ -84,7 +84,11 @@ func (in *instance) tenants() []adminapi.Tenant {
 
 func (in *instance) tenant(family uint32) adminapi.Tenant {
 	stored := in.store.For(family)
-	t := adminapi.Tenant{Family: family, Connections: uint64(in.hub.Connections(family)), StorageQuotaBytes: uint64(stored.Quota())}
+	t := adminapi.Tenant{
+		Family: family, Name: in.Config.FamilyNames[family], StorageQuotaBytes: uint64(stored.Quota()),
+		Connections: uint64(in.hub.Connections(family)), Requests: in.hub.Requests(family),
+	}
+	in.queue.CountJobs(&t)
 	if in.store.Refusal(store.Reading) != "" {
 		return t
 	}
@@ -107,6 +111,9 @@ func (in *instance) sampleTenants() {
 	for _, t := range in.tenants() {
 		family := strconv.FormatUint(uint64(t.Family), 10)
 		m.FamilyConnections.WithLabelValues(family).Set(float64(t.Connections))
+		m.FamilyJobs.WithLabelValues(family, "waiting").Set(float64(t.JobsWaiting))
+		m.FamilyJobs.WithLabelValues(family, "running").Set(float64(t.JobsRunning))
+		m.FamilyJobs.WithLabelValues(family, "dead").Set(float64(t.JobsDead))
 		m.FamilyStorageBytes.WithLabelValues(family).Set(float64(t.StorageBytes))
 		m.FamilyStorageQuotaBytes.WithLabelValues(family).Set(float64(t.StorageQuotaBytes))
 		m.FamilyFrozen.WithLabelValues(family).Set(host.Flag(t.Frozen || t.Importing))

@@ -1554,7 +1554,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.5.0";
-var specFingerprint = 0x5e816d83a4a0dc8en;
+var specFingerprint = 0xf562d4b1bbd6fbf3n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -137,8 +137,22 @@ type Family struct {
 type Tenant struct {
 	// Its number.
 	Family uint32 `json:"family"`
+	// Its name in family_names.
+	Name string `json:"name,omitempty"`
 	// Its connections and retained sessions, which count for connections_max.
 	Connections uint64 `json:"connections"`
+	// Requests of its clients to all domains so far, including rejected ones.
+	Requests uint64 `json:"requests,omitempty"`
+	// Its backlog: the jobs that are ready, delayed or blocked.
+	JobsWaiting uint64 `json:"jobs_waiting,omitempty"`
+	// Its jobs that are reserved.
+	JobsRunning uint64 `json:"jobs_running,omitempty"`
+	// Its dead letters.
+	JobsDead uint64 `json:"jobs_dead,omitempty"`
+	// Jobs that its queues have accepted since they were loaded.
+	JobsSent uint64 `json:"jobs_sent,omitempty"`
+	// Jobs that were completed, cancelled, dropped or purged since its queues were loaded.
+	JobsRemoved uint64 `json:"jobs_removed,omitempty"`
 	// Space that its data takes. On disk this is an estimate.
 	StorageBytes uint64 `json:"storage_bytes"`
 	// Its storage_quota, or 0 if it has none.
@@ -984,6 +998,8 @@ type Changed struct {
 	ReadyAt string `json:"ready_at,omitempty"`
 	// With free_slots, the cancelled jobs whose slots were freed. They are not part of count.
 	Freed uint64 `json:"freed,omitempty"`
+	// After a send, the job's ID, or that of the unfinished job which has its unique key.
+	ID string `json:"id,omitempty"`
 }
 
 // Storage is an object: state of the store.
@@ -1677,6 +1693,8 @@ type PageAccess struct {
 	Role string `json:"role,omitempty"`
 	// The only family that the token may see and change. Absent if it is for all.
 	Family uint32 `json:"family,omitempty"`
+	// The names of the families that the token may see, by number. The role metrics gets none.
+	FamilyNames []FamilyName `json:"family_names,omitempty"`
 }
 
 // Values of auth of page_access.
@@ -1700,6 +1718,14 @@ const (
 	PageAccessRoleOperator = "operator"
 	PageAccessRoleAdmin    = "admin"
 )
+
+// FamilyName is an object: an entry of the setting family_names.
+type FamilyName struct {
+	// The family's number.
+	Family uint32 `json:"family"`
+	// Its name.
+	Name string `json:"name"`
+}
 
 // Failure is an object: the body of every error response.
 type Failure struct {

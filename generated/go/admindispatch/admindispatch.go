@@ -401,6 +401,20 @@ func (p *QueueSignal) Parse(q Query) {
 	p.Body = q.Body(bounds.QueueResultBytesMax, "queue_result_bytes_max")
 }
 
+// QueueSend are the parameters of /v1/queues/send.
+type QueueSend struct {
+	Family uint32
+	Route  pattern.Route
+	Body   []byte
+}
+
+// Parse reads them from a request.
+func (p *QueueSend) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	p.Body = q.Body(bounds.AdminBodyBytesMax, "admin_body_bytes_max")
+}
+
 // QueueStoppedGroups are the parameters of /v1/queues/groups/stopped.
 type QueueStoppedGroups struct {
 	Family   uint32
@@ -647,6 +661,8 @@ type QueueHandler interface {
 	QueueFlowRetry(ctx context.Context, p *QueueFlowRetry) (adminapi.Changed, error)
 	// QueueSignal serves /v1/queues/signal.
 	QueueSignal(ctx context.Context, p *QueueSignal) (adminapi.Changed, error)
+	// QueueSend serves /v1/queues/send.
+	QueueSend(ctx context.Context, p *QueueSend) (adminapi.Changed, error)
 	// QueueStoppedGroups serves /v1/queues/groups/stopped.
 	QueueStoppedGroups(ctx context.Context, p *QueueStoppedGroups, yield func(item adminapi.StoppedGroup) bool) error
 	// QueueLargestGroups serves /v1/queues/groups/largest.

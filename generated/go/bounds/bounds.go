@@ -272,6 +272,8 @@ const (
 	PermissionBytesMax = 4102
 	// FamiliesMax: families, per broker. An operator may change it. Beyond it: configuration rejected.
 	FamiliesMax = 1024
+	// FamilyNameBytesMax: bytes, per name in family_names. Beyond it: configuration rejected.
+	FamilyNameBytesMax = 64
 	// JwksKeysTriedMax: keys, per JWT without a key id. Beyond it: CONNECT is rejected; the issuer must name its key in
 	// kid.
 	JwksKeysTriedMax = 4
@@ -1209,6 +1211,7 @@ var All = []Bound{
 	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "families_max", Default: FamiliesMax, Least: 1, Unit: "families", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "the configuration is validated at startup"},
+	{Name: "family_name_bytes_max", Default: FamilyNameBytesMax, Unit: "bytes", Scope: "name in family_names", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "configuration rejected", Because: "Every status has each family's name, and a table must have room for it."},
 	{Name: "jwks_keys_tried_max", Default: JwksKeysTriedMax, Unit: "keys", Scope: "JWT without a key id", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected; the issuer must name its key in kid", Because: "old and new keys overlap during a rotation, but a forged JWT must not cost a check of every key"},
 	{Name: "jwks_keys_max", Default: JwksKeysMax, Least: 1, Unit: "keys", Scope: "issuer", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "an issuer must not choose how much memory its key set takes"},
 	{Name: "jwks_response_bytes_max", Default: JwksResponseBytesMax, Least: 1024, Unit: "bytes", Scope: "key set response", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "key set rejected; the old one stays in use", Because: "an issuer must not choose how much memory its key set takes"},

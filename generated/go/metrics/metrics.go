@@ -29,6 +29,9 @@ type Broker struct {
 	// FamilyConnections is fitz_family_connections: connections and retained sessions of a family, which count for its
 	// share of connections_max; labels: family.
 	FamilyConnections *prometheus.GaugeVec
+	// FamilyJobs is fitz_family_jobs: a family's jobs in all its queues, by state waiting (ready, delayed or blocked),
+	// running or dead; labels: family, state.
+	FamilyJobs *prometheus.GaugeVec
 	// FamilyStorageBytes is fitz_family_storage_bytes: space that a family's data takes. On disk this is an estimate;
 	// labels: family.
 	FamilyStorageBytes *prometheus.GaugeVec
@@ -78,6 +81,7 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		AcceptPausesTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_accept_pauses_total", Help: "Times that connections_max was reached and accepting paused."}),
 		AddressRefusalsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_address_refusals_total", Help: "Connections reset because their address had reached connections_per_address_max."}),
 		FamilyConnections:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_connections", Help: "Connections and retained sessions of a family, which count for its share of connections_max."}, []string{"family"}),
+		FamilyJobs:              factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_jobs", Help: "A family's jobs in all its queues, by state waiting (ready, delayed or blocked), running or dead."}, []string{"family", "state"}),
 		FamilyStorageBytes:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_bytes", Help: "Space that a family's data takes. On disk this is an estimate."}, []string{"family"}),
 		FamilyStorageQuotaBytes: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_storage_quota_bytes", Help: "A family's storage_quota, or 0 if it has none."}, []string{"family"}),
 		FamilyFrozen:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_family_frozen", Help: "1 while a family turns its clients away, because it is frozen or being imported."}, []string{"family"}),
@@ -806,6 +810,9 @@ type Session struct {
 	SentBytesTotal *prometheus.CounterVec
 	// RecordsReceivedTotal is fitz_records_received_total: records received from sessions.
 	RecordsReceivedTotal prometheus.Counter
+	// FamilyRequestsTotal is fitz_family_requests_total: requests of a family's clients to all domains, including rejected
+	// ones and those of the HTTP API; labels: family.
+	FamilyRequestsTotal *prometheus.CounterVec
 	// FramesSentTotal is fitz_frames_sent_total: transport messages handed to sockets.
 	FramesSentTotal prometheus.Counter
 	// MalformedRequestsTotal is fitz_malformed_requests_total: requests answered as malformed.
@@ -842,6 +849,7 @@ func NewSession(reg prometheus.Registerer) *Session {
 		ReceivedBytesTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_received_bytes_total", Help: "Bytes of complete transport messages from sessions, their headers included."}, []string{"transport"}),
 		SentBytesTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_sent_bytes_total", Help: "Bytes written to session sockets."}, []string{"transport"}),
 		RecordsReceivedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_records_received_total", Help: "Records received from sessions."}),
+		FamilyRequestsTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_family_requests_total", Help: "Requests of a family's clients to all domains, including rejected ones and those of the HTTP API."}, []string{"family"}),
 		FramesSentTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_frames_sent_total", Help: "Transport messages handed to sockets."}),
 		MalformedRequestsTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_malformed_requests_total", Help: "Requests answered as malformed."}),
 		DroppedRecordsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_dropped_records_total", Help: "Records that the protocol requires the broker to drop silently."}),

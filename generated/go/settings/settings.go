@@ -64,6 +64,7 @@ const (
 	AdminPathQueueFlow           = "/v1/queues/flow"           // the flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment
 	AdminPathQueueFlowRetry      = "/v1/queues/flow/retry"     // retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0
 	AdminPathQueueSignal         = "/v1/queues/signal"         // gives a step of a job its value, and wakes the job if it waits for that step
+	AdminPathQueueSend           = "/v1/queues/send"           // sends one job to a queue, with the limits that apply to a client's send
 	AdminPathQueueStoppedGroups  = "/v1/queues/groups/stopped" // the groups of a queue that are paused or held by a dead letter
 	AdminPathQueueLargestGroups  = "/v1/queues/groups/largest" // the groups of a queue that have the most waiting jobs
 	AdminPathQueueSearch         = "/v1/queues/search"         // examines one page of a queue's jobs, and returns those that match: unfinished jobs and dead letters by rising ID, and then finished jobs by falling ID. A job that finishes between two requests may be returned twice. One listing runs at a time; others wait for it
@@ -157,6 +158,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/flow":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "step", "values"}},
 	"/v1/queues/flow/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
+	"/v1/queues/send":           {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route"}},
 	"/v1/queues/groups/stopped": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/groups/largest": {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "limit"}},
 	"/v1/queues/search":         {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "state", "text", "after", "before", "cursor", "limit"}},
@@ -377,6 +379,13 @@ var (
 		Env:     "FITZ_FAMILIES",
 		Doc:     "Number of families. FITZ_ROUTE_FAMILIES may also list them, such as 1,2,3; the highest is the number.",
 		Aliases: []string{"FITZ_ROUTE_FAMILIES"},
+	}
+	SettingFamilyNames = Setting{
+		Name: "family_names",
+		Type: "text_map",
+		Flag: "family-name",
+		Env:  "FITZ_FAMILY_NAMES",
+		Doc:  "Names by family (tenant) number, such as 2=Acme. The console and fitz status show them; they grant no access.",
 	}
 	SettingFamilyMap = Setting{
 		Name:    "family_map",
@@ -775,6 +784,7 @@ var All = []Setting{
 	SettingIssuers,
 	SettingAudiences,
 	SettingFamilies,
+	SettingFamilyNames,
 	SettingFamilyMap,
 	SettingFamilyClaim,
 	SettingOrganisationClaim,

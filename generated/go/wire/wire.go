@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.5.0"
-	SpecFingerprint uint64 = 0x5e816d83a4a0dc8e
+	SpecFingerprint uint64 = 0xf562d4b1bbd6fbf3
 	HelloVersion           = 1
 )
 

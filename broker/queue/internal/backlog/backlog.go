@@ -62,6 +62,8 @@ type Backlog struct {
 	Env Env
 	// OnSuspend is called when a job has become suspended, unless it is nil. It must not move a job.
 	OnSuspend func(*Job)
+	// Sent and Removed are the sums of all Stats so far, including those of queues that are gone.
+	Sent, Removed uint64
 
 	family    uint32
 	wheel     *timer.Wheel

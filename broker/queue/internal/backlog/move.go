@@ -43,6 +43,7 @@ func (q *Queue) Publish(firstID uint64, last *Job, count uint64) {
 	b := q.backlog
 	now := b.Env.Clock.Now()
 	q.stats.Sent += count
+	b.Sent += count
 	for id := firstID; id <= last.ID; id++ {
 		j := last
 		if id < j.ID {
@@ -128,6 +129,7 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 	}
 	if !j.state.Removed() && to.Removed() { // a send that takes the room is synced behind the removal (W-40)
 		q.stats.Removed++
+		b.Removed++
 		q.chargeJob(j, -1)
 	}
 	q.stats.Jobs[j.state]--

@@ -27,6 +27,16 @@ func (v *View[F]) Holdings(s peer.Session, h *domain.Holdings) {
 	})
 }
 
+// CountJobs adds the counts of its jobs to a tenant. It visits no queue.
+func (v *View[F]) CountJobs(t *adminapi.Tenant) {
+	v.look(t.Family, func(f *state.Family) {
+		totals := f.Jobs.Totals()
+		t.JobsWaiting = totals.Jobs[backlog.Ready] + totals.Jobs[backlog.Delayed] + totals.Jobs.Blocked()
+		t.JobsRunning, t.JobsDead = totals.Jobs.Inflight(), totals.Jobs[backlog.Dead]
+		t.JobsSent, t.JobsRemoved = f.Jobs.Sent, f.Jobs.Removed
+	})
+}
+
 // Usage is part of domain.Inspected.
 func (v *View[F]) Usage(number uint32, use domain.Use) {
 	// A send that would exceed a byte limit is rejected, so the limit counts as used up once not even an empty job fits.

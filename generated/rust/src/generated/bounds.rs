@@ -322,6 +322,9 @@ pub const PERMISSION_BYTES_MAX: u64 = 4102;
 /// Families, per broker.
 pub const FAMILIES_MAX: u64 = 1024;
 
+/// Bytes, per name in family_names.
+pub const FAMILY_NAME_BYTES_MAX: u64 = 64;
+
 /// Keys, per JWT without a key id.
 pub const JWKS_KEYS_TRIED_MAX: u64 = 4;
 

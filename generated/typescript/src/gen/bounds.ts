@@ -321,6 +321,9 @@ export const permissionBytesMax = 4102;
 /** Families, per broker. */
 export const familiesMax = 1024;
 
+/** Bytes, per name in family_names. */
+export const familyNameBytesMax = 64;
+
 /** Keys, per JWT without a key id. */
 export const jwksKeysTriedMax = 4;
 

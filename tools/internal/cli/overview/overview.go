@@ -4,6 +4,7 @@ package overview
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -73,19 +74,26 @@ func Lines(s *adminapi.Status) []string {
 	return append(lines, display.Table(rows)...)
 }
 
-// tenants shows what each family uses. A single family without a quota would only repeat the totals.
+// tenants shows what each family uses. A single family without a name or quota would only repeat the totals.
 func tenants(all []adminapi.Tenant) []string {
-	if len(all) == 0 || len(all) == 1 && all[0].StorageQuotaBytes == 0 && problemOf(all[0]) == "-" {
+	if len(all) == 0 || len(all) == 1 && all[0].Name == "" && all[0].StorageQuotaBytes == 0 && problemOf(all[0]) == "-" {
 		return nil
 	}
 	rows := [][]string{{"FAMILY", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
+	named := slices.ContainsFunc(all, func(t adminapi.Tenant) bool { return t.Name != "" })
+	if named {
+		rows[0] = slices.Insert(rows[0], 1, "NAME")
+	}
 	for _, t := range all {
 		quota := "-"
 		if t.StorageQuotaBytes > 0 {
 			quota = display.Size(t.StorageQuotaBytes)
 		}
-		problem := problemOf(t)
-		rows = append(rows, []string{number(uint64(t.Family)), number(t.Connections), display.Size(t.StorageBytes), quota, problem})
+		row := []string{number(uint64(t.Family)), number(t.Connections), display.Size(t.StorageBytes), quota, problemOf(t)}
+		if named {
+			row = slices.Insert(row, 1, cmp.Or(display.Text(t.Name), "-"))
+		}
+		rows = append(rows, row)
 	}
 	return append(display.Table(rows), "")
 }

@@ -76,3 +76,14 @@ func TestTenantsAreShownIfThereAreSeveralOrAQuota(t *testing.T) {
 		t.Error("a single family is shown only with a quota")
 	}
 }
+
+func TestTenantsAreShownWithTheirNames(t *testing.T) {
+	want := `FAMILY  NAME        CONNECTIONS  STORED  QUOTA  PROBLEM
+1       -           0            0 B     -      -
+2       Acme\u001b  0            0 B     -      -
+`
+	status := adminapi.Status{Tenants: []adminapi.Tenant{{Family: 1}, {Family: 2, Name: "Acme\x1b"}}}
+	if got := strings.Join(Lines(&status), "\n"); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

@@ -332,6 +332,9 @@ internal static class Bounds
     /// <summary>Families, per broker.</summary>
     public const int FamiliesMax = 1024;
 
+    /// <summary>Bytes, per name in family_names.</summary>
+    public const int FamilyNameBytesMax = 64;
+
     /// <summary>Keys, per JWT without a key id.</summary>
     public const int JwksKeysTriedMax = 4;
 

@@ -326,6 +326,9 @@ PERMISSION_BYTES_MAX: Final = 4102
 FAMILIES_MAX: Final = 1024
 """Families, per broker."""
 
+FAMILY_NAME_BYTES_MAX: Final = 64
+"""Bytes, per name in family_names."""
+
 JWKS_KEYS_TRIED_MAX: Final = 4
 """Keys, per JWT without a key id."""
 
