@@ -5,6 +5,7 @@ import { explain } from './format.js';
 import { type Answers, pageAccessPath, pageSessionPath, sessionHoldingsPath } from './gen/admin.js';
 import { operates, showRole } from './role.js';
 import { notingSessionId } from './session_id.js';
+import { learnNames } from './tenant_names.js';
 
 /** The admin token opens the admin listener, that of a client a session with its family and permissions. */
 type TokenKind = 'admin' | 'client';
@@ -98,6 +99,7 @@ export class Connection {
     this.#access = access;
     this.#optional = access.admin_token !== 'required';
     this.#lockButton.hidden = access.admin_token === 'none';
+    learnNames(access);
     showRole(access);
     this.#changed('access', access);
     return access;

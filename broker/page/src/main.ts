@@ -19,14 +19,21 @@ import { queues } from './views/queues.js';
 import { RecordsView } from './views/records.js';
 import { rpc } from './views/rpc.js';
 import { schedules } from './views/schedules.js';
+import { SendDialog } from './views/send.js';
 import { streams } from './views/streams.js';
+import { TenantsView } from './views/tenants.js';
 
 const connection = new Connection((changed, access) => {
-  if (changed === 'access') return offerOverview(access?.family === undefined);
+  if (access !== undefined) {
+    sendDialog.offer(access);
+    return offerWholeBroker(access.family === undefined);
+  }
   for (const view of changed === 'token' ? views : withSession) view.restart();
 });
 const withSession = [new LeasesView(connection), new NoticesView(connection)];
 const overview = new OverviewView(connection);
+const tenants = new TenantsView(connection);
+const sendDialog = new SendDialog(connection);
 const views: View[] = [
   overview,
   new ListingView(connection, queues),
@@ -44,6 +51,7 @@ const views: View[] = [
   new ConnectorsView(connection),
   new ClientsView(connection),
   new ClientView(connection),
+  tenants,
 ];
 const tabs = views.filter(({ name, tab }) => name === tab);
 
@@ -65,10 +73,12 @@ function show(chosen: View, settings?: URLSearchParams): void {
   if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
 
-/** The overview concerns the whole broker, so a token for one family begins with its queues. */
-function offerOverview(offered: boolean): void {
-  buttonOf(overview).hidden = !offered;
-  if (!offered && !overview.panel.hidden) show(tabs[1] as View);
+/** The overview and the tenants concern the whole broker, so a token for one family begins with its queues. */
+function offerWholeBroker(offered: boolean): void {
+  for (const view of [overview, tenants]) {
+    buttonOf(view).hidden = !offered;
+    if (!offered && !view.panel.hidden) show(tabs[1] as View);
+  }
 }
 
 /** Shows what the address names: #/view?settings. Without the slash the browser would scroll to the panel. */

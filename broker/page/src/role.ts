@@ -1,6 +1,7 @@
 // What the admin token may do. The broker enforces it; the page only says so, and hides what would be rejected.
 import { find, setText } from './dom.js';
 import type { Answers } from './gen/admin.js';
+import { tenantText } from './tenant_names.js';
 
 type Access = Answers['page_access'];
 
@@ -21,6 +22,6 @@ export function showRole(access: Access | undefined): void {
   const line = find('#role');
   line.hidden = access?.role === undefined;
   if (access?.role === undefined) return;
-  const where = access.family ? ` in tenant ${access.family}` : '';
+  const where = access.family ? ` in tenant ${tenantText(access.family)}` : '';
   setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
 }

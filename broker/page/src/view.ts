@@ -1,6 +1,7 @@
 import type { Connection } from './connection.js';
 import { element, find, setChip, setText, type Tone } from './dom.js';
 import { explain } from './format.js';
+import { hasName, tenantText } from './tenant_names.js';
 
 /** A slow answer delays the next request by this multiple of its time, so that an open page never keeps the broker busy. */
 const restFactor = 4;
@@ -21,6 +22,7 @@ export abstract class View {
   readonly panel: HTMLElement;
   protected readonly connection: Connection;
   readonly #figures = new Map<string, HTMLElement>();
+  readonly #tenant = element('p', { class: 'tenant-name', hidden: '' });
   #settings = new URLSearchParams();
   #running: AbortController | undefined; // undefined: it was never opened
   #wake: () => void = () => {};
@@ -32,7 +34,7 @@ export abstract class View {
     this.panel = find(`#${name}`);
     const state = element('p', { class: 'state', role: 'status' }, element('span', { class: 'chip' }), ' ');
     state.append(element('span', { class: 'reason' }));
-    find('.heading', this.panel).append(state);
+    find('.heading', this.panel).append(this.#tenant, state);
     document.addEventListener('visibilitychange', () => this.refresh());
   }
 
@@ -57,6 +59,7 @@ export abstract class View {
     this.#running = new AbortController();
     const { signal } = this.#running;
     for (const figure of this.#figures.values()) setText(figure, '–');
+    this.#tenant.hidden = true;
     this.run(signal).catch((error) => signal.aborted || this.state('bad', 'failed', `${explain(error)}.`));
   }
 
@@ -70,9 +73,12 @@ export abstract class View {
     this.#link();
   }
 
-  /** Returns the family that the settings name, or else that of the tokens. */
+  /** Returns the family that the settings name, or else that of the tokens. The heading shows its name. */
   protected async family(signal: AbortSignal): Promise<string> {
-    return this.get('family') || String(await this.connection.family(signal));
+    const family = this.get('family') || String(await this.connection.family(signal));
+    this.#tenant.hidden = !hasName(family);
+    setText(this.#tenant, `Tenant ${tenantText(family)}`);
+    return family;
   }
 
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */

@@ -191,11 +191,11 @@ var FitzError = class extends Error {
   }
   /** Names of the class of this error and of those above it. @internal */
   get "~classes"() {
-    const names4 = [];
+    const names6 = [];
     for (let type = this.constructor; type.class; type = Object.getPrototypeOf(type)) {
-      names4.push(type.class);
+      names6.push(type.class);
     }
-    return names4;
+    return names6;
   }
   static [Symbol.hasInstance](value) {
     return value?.["~classes"]?.includes(this.class) ?? false;
@@ -693,8 +693,8 @@ var Checks = class {
     return value;
   }
   /** Checks a number of a closed enumeration. */
-  known(value, names4) {
-    for (const name in names4) if (names4[name] === value) return value;
+  known(value, names6) {
+    for (const name in names6) if (names6[name] === value) return value;
     this.mistake("bad enum");
     return value;
   }
@@ -3495,14 +3495,14 @@ var Engine = class {
 var warningsMax = 256;
 var warned = /* @__PURE__ */ new Set();
 function checkOptions(options, known, engine) {
-  const names4 = known;
+  const names6 = known;
   for (const name in options) {
-    if (names4.includes(name) || options[name] === void 0) continue;
+    if (names6.includes(name) || options[name] === void 0) continue;
     rejectMisplaced(name, options[name]);
-    const id = `${name} ${names4}`;
+    const id = `${name} ${names6}`;
     if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== "Object") continue;
     warned.add(id);
-    const [nearest] = [...names4].sort((a, b) => likeness(name, b) - likeness(name, a));
+    const [nearest] = [...names6].sort((a, b) => likeness(name, b) - likeness(name, a));
     const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
     console.warn(`fitz: ${text}`);
     engine?.event({ name: "fitz.unknown_option", error: new Error(text) });
@@ -3939,12 +3939,12 @@ async function runInScope(owner, fn) {
   hooks ??= globalThis.process?.getBuiltinModule?.("node:async_hooks");
   storage ??= hooks && new hooks.AsyncLocalStorage();
   if (storage === void 0) return fn();
-  const scope = { owner, open: true };
+  const scope2 = { owner, open: true };
   running++;
   try {
-    return await storage.run([...storage.getStore()?.filter(({ open: open2 }) => open2) ?? [], scope], fn);
+    return await storage.run([...storage.getStore()?.filter(({ open: open2 }) => open2) ?? [], scope2], fn);
   } finally {
-    scope.open = false;
+    scope2.open = false;
     running--;
     if (running === 0) disable(storage);
   }
@@ -3956,7 +3956,7 @@ function disable(unused) {
   }
 }
 function isInScope(owner) {
-  return storage?.getStore()?.some((scope) => scope.owner === owner) ?? false;
+  return storage?.getStore()?.some((scope2) => scope2.owner === owner) ?? false;
 }
 function isInSignalListener() {
   try {
@@ -7144,6 +7144,7 @@ var queuePurgePath = "/v1/queues/purge";
 var queueResumePath = "/v1/queues/resume";
 var queueRunNowPath = "/v1/queues/run";
 var queueSearchPath = "/v1/queues/search";
+var queueSendPath = "/v1/queues/send";
 var queueSignalPath = "/v1/queues/signal";
 var rpcRoutesPath = "/v1/rpc/routes";
 var schedulesPath = "/v1/schedules";
@@ -7154,6 +7155,18 @@ var streamsPath = "/v1/streams";
 var streamConsumersPath = "/v1/streams/consumers";
 var streamRecordsPath = "/v1/streams/records";
 var pageSessionPath = "/ws";
+
+// src/tenant_names.ts
+var names = /* @__PURE__ */ new Map();
+function learnNames({ family_names = [] }) {
+  names = new Map(family_names.map(({ family, name }) => [String(family), name]));
+}
+function hasName(family) {
+  return names.has(String(family));
+}
+function tenantText(family, name = names.get(String(family))) {
+  return printable2(name === void 0 ? String(family) : `${family} (${name})`);
+}
 
 // src/role.ts
 var abilities = {
@@ -7169,7 +7182,7 @@ function showRole(access) {
   const line = find2("#role");
   line.hidden = access?.role === void 0;
   if (access?.role === void 0) return;
-  const where = access.family ? ` in tenant ${access.family}` : "";
+  const where = access.family ? ` in tenant ${tenantText(access.family)}` : "";
   setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
 }
 
@@ -7263,6 +7276,7 @@ var Connection = class {
     this.#access = access;
     this.#optional = access.admin_token !== "required";
     this.#lockButton.hidden = access.admin_token === "none";
+    learnNames(access);
     showRole(access);
     this.#changed("access", access);
     return access;
@@ -7517,6 +7531,7 @@ var View = class {
   panel;
   connection;
   #figures = /* @__PURE__ */ new Map();
+  #tenant = element("p", { class: "tenant-name", hidden: "" });
   #settings = new URLSearchParams();
   #running;
   // undefined: it was never opened
@@ -7529,7 +7544,7 @@ var View = class {
     this.panel = find2(`#${name}`);
     const state = element("p", { class: "state", role: "status" }, element("span", { class: "chip" }), " ");
     state.append(element("span", { class: "reason" }));
-    find2(".heading", this.panel).append(state);
+    find2(".heading", this.panel).append(this.#tenant, state);
     document.addEventListener("visibilitychange", () => this.refresh());
   }
   /** Starts the view with the settings of a link. Without them, or with the same, it continues as it was. */
@@ -7549,6 +7564,7 @@ var View = class {
     this.#running = new AbortController();
     const { signal } = this.#running;
     for (const figure of this.#figures.values()) setText(figure, "\u2013");
+    this.#tenant.hidden = true;
     this.run(signal).catch((error) => signal.aborted || this.state("bad", "failed", `${explain(error)}.`));
   }
   get(name) {
@@ -7559,9 +7575,12 @@ var View = class {
     else this.#settings.set(name, value);
     this.#link();
   }
-  /** Returns the family that the settings name, or else that of the tokens. */
+  /** Returns the family that the settings name, or else that of the tokens. The heading shows its name. */
   async family(signal) {
-    return this.get("family") || String(await this.connection.family(signal));
+    const family = this.get("family") || String(await this.connection.family(signal));
+    this.#tenant.hidden = !hasName(family);
+    setText(this.#tenant, `Tenant ${tenantText(family)}`);
+    return family;
   }
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */
   async poll(signal, everyMs, look) {
@@ -7725,7 +7744,7 @@ var Table = class {
   constructor(parent, options) {
     this.#options = options;
     this.#compare = options.order;
-    this.#head.append(...options.columns.map((column2) => this.#header(column2)));
+    this.#head.append(...options.columns.map((column3) => this.#header(column3)));
     const head = element("div", { role: "rowgroup", class: "head" }, this.#head);
     this.element = element("div", { role: "grid", tabindex: "0", "aria-label": options.label }, head, this.#body);
     this.element.classList.toggle("opens", options.opens === true);
@@ -7778,13 +7797,13 @@ var Table = class {
   }
   /** Sorts by the name of a column, backwards when a minus is before it. Any other text is the order of the options. */
   sortBy(by) {
-    const { columns: columns3, order } = this.#options;
+    const { columns: columns4, order } = this.#options;
     const sign = by.startsWith("-") ? -1 : 1;
-    const chosen = columns3.find(({ name }) => name === by.replace(/^-/, ""));
+    const chosen = columns4.find(({ name }) => name === by.replace(/^-/, ""));
     const compare = chosen?.compare ?? order;
-    columns3.forEach((column2, i) => {
+    columns4.forEach((column3, i) => {
       const header = this.#head.children[i];
-      if (column2 === chosen) header.setAttribute("aria-sort", sign > 0 ? "ascending" : "descending");
+      if (column3 === chosen) header.setAttribute("aria-sort", sign > 0 ? "ascending" : "descending");
       else header.removeAttribute("aria-sort");
     });
     this.#by = by;
@@ -7796,16 +7815,16 @@ var Table = class {
   refresh() {
     this.#timer ??= setTimeout(() => this.#paintNext(), paintEveryMs);
   }
-  #header(column2) {
-    const header = element("div", { role: "columnheader", class: classOf(column2) });
-    if (column2.compare === void 0) {
-      header.append(column2.title);
+  #header(column3) {
+    const header = element("div", { role: "columnheader", class: classOf(column3) });
+    if (column3.compare === void 0) {
+      header.append(column3.title);
       return header;
     }
-    const button2 = element("button", { type: "button" }, column2.title);
-    const [first, second] = column2.numeric ? ["-", ""] : ["", "-"];
+    const button2 = element("button", { type: "button" }, column3.title);
+    const [first, second] = column3.numeric ? ["-", ""] : ["", "-"];
     button2.addEventListener("click", () => {
-      this.sortBy((this.#by === first + column2.name ? second : first) + column2.name);
+      this.sortBy((this.#by === first + column3.name ? second : first) + column3.name);
       this.#options.sorted?.(this.#by);
     });
     header.append(button2);
@@ -7927,19 +7946,19 @@ var Table = class {
     this.#arrived.clear();
   }
   #newRow(item) {
-    const cells = this.#options.columns.map((column2) => element("div", { role: "gridcell", class: classOf(column2) }));
+    const cells = this.#options.columns.map((column3) => element("div", { role: "gridcell", class: classOf(column3) }));
     const row = { element: element("div", { role: "row", id: `row-${++rowIds}` }, ...cells), values: [], item };
     row.element.classList.toggle("arrived", this.#arrived.has(item.key));
     this.#rows.set(item.key, row);
     return row;
   }
   #paintCells({ element: row, values, item }) {
-    this.#options.columns.forEach((column2, i) => {
-      const value = column2.value(item);
+    this.#options.columns.forEach((column3, i) => {
+      const value = column3.value(item);
       if (value === values[i]) return;
       values[i] = value;
       row.children[i]?.replaceChildren(
-        ...column2.draw?.(value, item) ?? [element("span", column2.numeric ? {} : { title: value }, value)]
+        ...column3.draw?.(value, item) ?? [element("span", column3.numeric ? {} : { title: value }, value)]
       );
     });
     setAttribute(row, "aria-selected", item.key === this.#selected ? "true" : void 0);
@@ -7949,12 +7968,12 @@ var Table = class {
 function classOf({ name, numeric, minor, lead }) {
   return [name, numeric && "numeric", minor && "minor", lead && "lead"].filter(Boolean).join(" ");
 }
-function layOut(table2, columns3) {
-  if (columns3.some(({ width }) => width === void 0)) return;
+function layOut(table2, columns4) {
+  if (columns4.some(({ width }) => width === void 0)) return;
   const tracks = (some) => some.map(({ width }) => `minmax(0, ${width})`).join(" ");
-  const major = columns3.filter(({ minor }) => !minor);
+  const major = columns4.filter(({ minor }) => !minor);
   table2.classList.add("laid-out");
-  table2.style.setProperty("--wide", tracks(columns3));
+  table2.style.setProperty("--wide", tracks(columns4));
   table2.style.setProperty("--narrow", tracks(major));
   table2.style.setProperty("--phone", `repeat(${major.filter(({ lead }) => !lead).length}, minmax(0, 1fr))`);
 }
@@ -8180,14 +8199,14 @@ function nameOf({ service, owners, identity, listener, id }) {
 function sdkOf({ sdk, sdk_version }) {
   return `${sdk} ${sdk_version}`.trim() || "unknown";
 }
-var names = new Intl.Collator("en", { numeric: true });
+var names2 = new Intl.Collator("en", { numeric: true });
 function textColumn(name, title, width, of) {
   return {
     name,
     title,
     width,
     value: (client) => printable2(of(client)),
-    compare: (a, b) => names.compare(of(a), of(b))
+    compare: (a, b) => names2.compare(of(a), of(b))
   };
 }
 var columns = [
@@ -8204,7 +8223,12 @@ var columns = [
   { ...textColumn("sdk", "SDK", "1fr", ({ session }) => sdkOf(session)), minor: true },
   { ...textColumn("identity", "Identity", "0.7fr", ({ session }) => session.identity || "anonymous"), minor: true },
   textColumn("address", "Address", "0.9fr", ({ session }) => session.address),
-  { ...numberColumn("tenant", "Tenant", ({ session }) => session.family), width: "3.2rem", minor: true },
+  {
+    ...numberColumn("tenant", "Tenant", ({ session }) => session.family, tenantText),
+    numeric: false,
+    width: "0.6fr",
+    minor: true
+  },
   {
     ...numberColumn("since", "Age", ({ session }) => session.age_seconds, duration),
     width: "3.4rem",
@@ -8530,7 +8554,7 @@ var ClientView = class extends View {
       State: `${session.state}, ${duration(session.age_seconds)} old`,
       SDK: sdkOf(session),
       Identity: session.identity || "anonymous",
-      Family: this.#family,
+      Family: tenantText(this.#family),
       Address: session.address,
       Listener: `${session.listener} (${session.transport})`,
       Holds: holdsOf(session)
@@ -9579,17 +9603,17 @@ var leftOf = (one) => margin + columnOf(one) * (boxWidth + columnGap);
 var heightOf = (one) => one.element.childElementCount * rowHeight;
 var startOf = ({ from, row }) => from.top + (row + 0.5) * rowHeight;
 function arrange(boxes) {
-  const columns3 = Array.from({ length: Math.max(...boxes.map(columnOf)) + 1 }, () => []);
-  for (const one of boxes) columns3[columnOf(one)]?.push(one);
+  const columns4 = Array.from({ length: Math.max(...boxes.map(columnOf)) + 1 }, () => []);
+  for (const one of boxes) columns4[columnOf(one)]?.push(one);
   const firstLine = ({ incoming: [line] }) => line ? startOf(line) : 0;
-  for (const column2 of columns3) {
+  for (const column3 of columns4) {
     let free2 = margin;
-    for (const one of column2.sort((a, b) => firstLine(a) - firstLine(b))) {
+    for (const one of column3.sort((a, b) => firstLine(a) - firstLine(b))) {
       one.top = Math.max(free2, one.incoming[0]?.from.top ?? 0);
       free2 = one.top + heightOf(one) + boxGap;
     }
   }
-  return columns3.flat();
+  return columns4.flat();
 }
 function drawLine(line, to) {
   const bend = (x2, from, y) => `C${x2 + columnGap / 2} ${from} ${x2 + columnGap / 2} ${y} ${x2 + columnGap} ${y}`;
@@ -9863,7 +9887,7 @@ var settings = {
   hold_on_dead: ["Dead letters hold groups", "no"],
   endings: ["Stream of endings", "none"]
 };
-var names2 = Object.keys(settings);
+var names3 = Object.keys(settings);
 var units = { d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 };
 function span(ms) {
   const [unit, length] = Object.entries(units).find(([, length2]) => ms % length2 === 0) ?? ["ms", 1];
@@ -9896,14 +9920,14 @@ function rateText(policy, name = "rate") {
   return `${count(policy[name] ?? 0)} per ${span(policy[`${name}_period_ms`] ?? 1e3)}`;
 }
 function policyText(policy) {
-  const shown = names2.filter((name) => policy[name] && !name.endsWith("rate_period_ms"));
+  const shown = names3.filter((name) => policy[name] && !name.endsWith("rate_period_ms"));
   const value = (name) => name === "rate" || name === "group_rate" ? rateText(policy, name) : printable2(written(policy, name));
   return shown.map((name) => `${settings[name][0]}: ${value(name)}`).join(" \xB7 ");
 }
 function editPolicy(subject, policy, save) {
   const dialog = find2("#policy");
   const mistake = find2(".mistake", dialog);
-  const fields = names2.map((name) => {
+  const fields = names3.map((name) => {
     const [title, placeholder] = settings[name];
     const input = element("input", { name, placeholder, value: written(policy, name), autocomplete: "off" });
     return { name, input, label: element("label", {}, title, input) };
@@ -10421,8 +10445,8 @@ var JobsView = class extends ContentView {
     const counts = { "": all, ready, delayed, blocked, reserved, dead };
     for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
     find2("[value=dead] b", this.panel).classList.toggle("alarming", dead > 0);
-    const offer = (offered, ...names4) => {
-      for (const name of names4) find2(`[name=${name}]`, this.panel).hidden = !offered;
+    const offer = (offered, ...names6) => {
+      for (const name of names6) find2(`[name=${name}]`, this.panel).hidden = !offered;
     };
     offer(state === "dead" && dead > 0 && !this.#narrowed, "retry", "drop");
     offer(delayed > 0 && this.get("search") === "", "run-all", "dead-all");
@@ -10659,10 +10683,10 @@ var keyspaces = {
 var feedMax = 500;
 var Feed = class extends Table {
   #added = 0;
-  constructor(parent, label, columns3) {
+  constructor(parent, label, columns4) {
     super(parent, {
       label: `${label}, newest first. Enter copies the route.`,
-      columns: [{ name: "at", title: "Time", value: ({ at }) => instant(at) }, ...columns3],
+      columns: [{ name: "at", title: "Time", value: ({ at }) => instant(at) }, ...columns4],
       order: (a, b) => b.number - a.number,
       activate: ({ route }) => route && void copy2(route)
     });
@@ -10687,7 +10711,7 @@ var reasons = {
 var tickMs = 250;
 var listMinMs = 2e3;
 var listMsPerLease = 1;
-var names3 = new Intl.Collator("en", { numeric: true });
+var names4 = new Intl.Collator("en", { numeric: true });
 var holderColumn = {
   name: "holder",
   title: "Holder",
@@ -10704,7 +10728,7 @@ function areaOf({ route }) {
   return route.slice(`${leaseRoutes.scheme}://`.length, route.lastIndexOf("/"));
 }
 function groups(parent, title, activate, coloured) {
-  const order = (a, b) => names3.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
+  const order = (a, b) => names4.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
   const draw = (name) => {
     const content = coloured ? drawHolder(name) : [element("span", { title: printable2(name) }, printable2(name))];
     return [element("button", { type: "button", tabindex: "-1" }, ...content)];
@@ -10732,7 +10756,7 @@ var LeasesView = class extends SelectorView {
     label: "Held leases. Enter copies the route.",
     columns: [
       { ...routeColumn, compare: byRoute },
-      { ...holderColumn, compare: (a, b) => names3.compare(a.ownerId, b.ownerId) },
+      { ...holderColumn, compare: (a, b) => names4.compare(a.ownerId, b.ownerId) },
       numberColumn("since", "Since", ({ acquiredAt }) => acquiredAt.getTime(), instant),
       numberColumn("renewals", "Renewals", ({ renewals }) => renewals),
       numberColumn(
@@ -11156,6 +11180,10 @@ var remedies = {
   slow_clients: ["Show the clients", link("clients")]
 };
 var share = ({ used, limit }) => used / limit;
+function scope({ family }) {
+  if (!family) return "broker";
+  return hasName(family) ? tenantText(family) : `tenant ${family}`;
+}
 function amount({ name, used, limit }) {
   const format = /_bytes_|_quota$/.test(name) ? size : count;
   const [part, whole] = [format(used), format(limit)];
@@ -11169,7 +11197,7 @@ var OverviewView = class extends View {
     label: "The limits that are closest to full.",
     columns: [
       { name: "limit", title: "Limit", width: "1.45fr", lead: true, value: ({ name }) => name },
-      { name: "scope", title: "Of", width: "3.9rem", value: ({ family }) => family ? `tenant ${family}` : "broker" },
+      { name: "scope", title: "Of", width: "3.9rem", value: scope },
       { name: "amount", title: "Used", width: "1fr", numeric: true, value: amount },
       {
         name: "full",
@@ -11376,6 +11404,127 @@ var schedules = {
   derive: () => ({})
 };
 
+// src/views/send.ts
+var routeForm = "queue://realm/area/resource";
+function checkRoute(text) {
+  try {
+    parseRoute(queueRoutes, text.trim());
+    return text.trim();
+  } catch {
+    throw new Error(`The route must name one queue, as ${routeForm}`);
+  }
+}
+function toBase64(text) {
+  return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
+}
+function parseHeaders(text) {
+  return text.split("\n").flatMap((line, i) => {
+    if (line.trim() === "") return [];
+    const colon = line.indexOf(":");
+    if (colon < 0) throw new Error(`Line ${i + 1} of the headers must be written as name: value`);
+    return [{ name: line.slice(0, colon).trim(), value: line.slice(colon + 1).trim() }];
+  });
+}
+function parseDelay(text) {
+  if (text.trim() === "" || text.trim() === "0") return 0;
+  return Math.min(Number(parseDuration("The delay", text.trim())), Number.MAX_SAFE_INTEGER);
+}
+function parsePriority(text) {
+  if (!/^([+-]?\d{1,9})?$/.test(text.trim())) throw new Error("The priority must be a whole number");
+  return Number(text);
+}
+var SendDialog = class {
+  #connection;
+  #dialog = find2("#send");
+  #mistake = find2(".mistake", this.#dialog);
+  #buttons = [...document.querySelectorAll("[name=send-job]")];
+  #family = "";
+  #sending = false;
+  constructor(connection2) {
+    this.#connection = connection2;
+    this.#field("route").placeholder = routeForm;
+    for (const button2 of this.#buttons) {
+      button2.addEventListener("click", () => this.#open().catch((error) => toast(`${explain(error)}.`, true)));
+    }
+    find2("[value=no]", this.#dialog).addEventListener("click", () => this.#dialog.close());
+    find2("form", this.#dialog).addEventListener("submit", (event) => {
+      event.preventDefault();
+      if (!this.#sending) void this.#submit();
+    });
+  }
+  /** Shows the buttons if the admin token may send, or if one can still be entered. */
+  offer(access) {
+    const offered = access.role === void 0 ? access.admin_token !== "none" : operates(access);
+    for (const button2 of this.#buttons) button2.hidden = !offered;
+  }
+  /** Opens the dialog for the tenant and queue of the present view. It keeps the last job, which is often sent again. */
+  async #open() {
+    const { signal } = new AbortController();
+    if (await this.#connection.lock(signal) !== "open") return this.#connection.unlock();
+    const settings2 = new URLSearchParams(location.hash.split("?")[1]);
+    const family = settings2.get("family") || String(await this.#connection.family(signal));
+    if (family !== this.#family) find2("form", this.#dialog).reset();
+    this.#family = family;
+    const route = this.#field("route");
+    route.value = settings2.get("route") ?? route.value;
+    setText(find2(".of", this.#dialog), `Tenant ${tenantText(family)}`);
+    this.#clearMistake();
+    this.#dialog.showModal();
+    this.#field(settings2.has("route") ? "body" : "route").focus();
+  }
+  async #submit() {
+    this.#clearMistake();
+    this.#sending = true;
+    try {
+      const queue2 = { family: this.#family, route: this.#read("route", checkRoute) };
+      const job = {
+        body: this.#read("body", toBase64),
+        headers: this.#read("headers", parseHeaders),
+        delay_ms: this.#read("delay", parseDelay),
+        priority: this.#read("priority", parsePriority),
+        group: this.#field("group").value,
+        unique: this.#field("unique").value
+      };
+      const answer = await this.#connection.change(queueSendPath, queue2, JSON.stringify(job));
+      this.#dialog.close();
+      report2(queue2, answer);
+    } catch (error) {
+      const sentence = `${explain(error).replace(/^./, (first) => first.toUpperCase())}.`;
+      if (this.#dialog.open) setText(this.#mistake, sentence);
+      else toast(`Sending failed. ${sentence}`, true);
+    } finally {
+      this.#sending = false;
+    }
+  }
+  #field(name) {
+    return find2(`[name=${name}]`, this.#dialog);
+  }
+  /** Parses a field. If that throws, the field is marked and gets the focus. */
+  #read(name, parse2) {
+    const field = this.#field(name);
+    try {
+      return parse2(field.value);
+    } catch (error) {
+      field.setAttribute("aria-invalid", "true");
+      field.setAttribute("aria-describedby", this.#mistake.id);
+      field.focus();
+      throw error;
+    }
+  }
+  #clearMistake() {
+    setText(this.#mistake, "");
+    for (const field of this.#dialog.querySelectorAll("[aria-invalid]")) {
+      field.removeAttribute("aria-invalid");
+      field.removeAttribute("aria-describedby");
+    }
+  }
+};
+function report2(queue2, { count: count2, id = "1" }) {
+  const outcome2 = count2 > 0 ? `Sent job ${id} to ${printable2(queue2.route)}.` : `Nothing was sent: job ${id} has this unique key, and is unfinished.`;
+  const show2 = element("a", { href: link("jobs", { ...queue2, after: String(BigInt(id) - 1n) }) }, "Show the job");
+  toast(element("span", {}, `Tenant ${tenantText(queue2.family)}: ${outcome2} `, show2), true);
+}
+
 // src/views/streams.ts
 var records2 = ({ first, next: next2 }) => next2 - first;
 var growth = ({ trend }) => trend.at(-1) ?? 0;
@@ -11409,13 +11558,114 @@ var streams = {
   opens: ({ route }, family) => link("records", { route, family })
 };
 
+// src/views/tenants.ts
+var pollMs7 = 1e3;
+var gapMaxSeconds = 30;
+var names5 = new Intl.Collator("en", { numeric: true });
+function nameOf2({ name, family }) {
+  return printable2(name ?? `Tenant ${family}`);
+}
+function trouble({ importing, frozen, storage_problem }) {
+  if (importing) return "importing";
+  if (frozen) return "frozen";
+  return storage_problem ? "full" : "";
+}
+function column2(name, title, width, of, format = count) {
+  return { ...numberColumn(name, title, of, format), width };
+}
+function rateColumn(name, title, width, counter) {
+  return {
+    ...column2(name, title, width, ({ rates }) => rates?.[counter] ?? 0),
+    value: ({ rates }) => rates ? count(rates[counter]) : "\u2013"
+  };
+}
+var columns3 = [
+  {
+    name: "tenant",
+    title: "Name",
+    width: "1.6fr",
+    lead: true,
+    value: (row) => `${trouble(row)} ${nameOf2(row)}`,
+    draw: (_, row) => [
+      element("span", { title: nameOf2(row) }, nameOf2(row)),
+      trouble(row) && badge("bad", trouble(row))
+    ],
+    compare: (a, b) => names5.compare(nameOf2(a), nameOf2(b))
+  },
+  { ...column2("number", "Number", "4rem", ({ family }) => family, String), minor: true },
+  trendColumn("Traffic"),
+  rateColumn("request-rate", "Requests/s", "5.6rem", "requests"),
+  { ...rateColumn("in", "Jobs in/s", "4.8rem", "jobs_sent"), minor: true },
+  { ...rateColumn("out", "Jobs out/s", "5.2rem", "jobs_removed"), minor: true },
+  column2("backlog", "Backlog", "4.6rem", ({ jobs_waiting = 0 }) => jobs_waiting),
+  { ...column2("reserved", "Running", "4.2rem", ({ jobs_running = 0 }) => jobs_running), minor: true },
+  { ...alarmColumn("dead", "Dead", ({ jobs_dead = 0 }) => jobs_dead), width: "3.6rem" },
+  column2("storage", "Storage", "4.8rem", ({ storage_bytes }) => storage_bytes, size),
+  {
+    ...column2("quota", "Quota", "4.4rem", ({ storage_quota_bytes }) => storage_quota_bytes),
+    value: ({ storage_quota_bytes: quota }) => quota > 0 ? size(quota) : "\u2013",
+    minor: true
+  },
+  { ...column2("connections", "Clients", "3.8rem", ({ connections }) => connections), minor: true }
+];
+function rowOf(tenant, before, seconds) {
+  const key2 = String(tenant.family);
+  if (before === void 0) return { ...tenant, key: key2, rates: void 0, trend: [] };
+  const of = (counter) => rate((tenant[counter] ?? 0) - (before[counter] ?? 0), seconds, before.rates?.[counter]);
+  const rates = { requests: of("requests"), jobs_sent: of("jobs_sent"), jobs_removed: of("jobs_removed") };
+  return { ...tenant, key: key2, rates, trend: extend(before, rates.requests) };
+}
+var TenantsView = class extends View {
+  #table = new Table(find2(".main", this.panel), {
+    label: "Tenants. Enter shows the queues of one.",
+    columns: columns3,
+    order: (a, b) => a.family - b.family,
+    opens: true,
+    activate: ({ key: key2 }) => location.assign(link("queues", { family: key2 })),
+    sorted: (by) => this.set("sort", by)
+  });
+  #answeredAt = 0;
+  #lifetime = "";
+  constructor(connection2) {
+    super("tenants", connection2);
+  }
+  run(signal) {
+    this.#table.reset([]);
+    this.#table.sortBy(this.get("sort") || "-request-rate");
+    return this.poll(signal, pollMs7, async () => {
+      this.#show(await this.connection.get(statusPath, {}, signal));
+      return "";
+    });
+  }
+  #show({ tenants: tenants2, lifetime }) {
+    const seconds = (performance.now() - this.#answeredAt) / 1e3;
+    const unbroken = lifetime === this.#lifetime && seconds < gapMaxSeconds;
+    this.#answeredAt = performance.now();
+    this.#lifetime = lifetime;
+    const rows = tenants2.map((one) => rowOf(one, unbroken ? this.#table.get(String(one.family)) : void 0, seconds));
+    this.#table.reset(rows);
+    const sum3 = (of) => rows.reduce((total, row) => total + of(row), 0);
+    const dead = sum3(({ jobs_dead = 0 }) => jobs_dead);
+    this.figure("Tenants", count(rows.length));
+    this.figure("Requests/s", count(sum3(({ rates }) => rates?.requests ?? 0)));
+    this.figure("Backlog", count(sum3(({ jobs_waiting = 0 }) => jobs_waiting)));
+    this.figure("Dead letters", count(dead), dead > 0);
+    this.figure("Storage", size(sum3(({ storage_bytes }) => storage_bytes)));
+  }
+};
+
 // src/main.ts
 var connection = new Connection((changed2, access) => {
-  if (changed2 === "access") return offerOverview(access?.family === void 0);
+  if (access !== void 0) {
+    sendDialog.offer(access);
+    return offerWholeBroker(access.family === void 0);
+  }
   for (const view of changed2 === "token" ? views : withSession) view.restart();
 });
 var withSession = [new LeasesView(connection), new NoticesView(connection)];
 var overview = new OverviewView(connection);
+var tenants = new TenantsView(connection);
+var sendDialog = new SendDialog(connection);
 var views = [
   overview,
   new ListingView(connection, queues),
@@ -11432,7 +11682,8 @@ var views = [
   ...withSession,
   new ConnectorsView(connection),
   new ClientsView(connection),
-  new ClientView(connection)
+  new ClientView(connection),
+  tenants
 ];
 var tabs = views.filter(({ name, tab }) => name === tab);
 function buttonOf({ tab }) {
@@ -11451,9 +11702,11 @@ function show(chosen, settings2) {
   chosen.open(settings2);
   if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
-function offerOverview(offered) {
-  buttonOf(overview).hidden = !offered;
-  if (!offered && !overview.panel.hidden) show(tabs[1]);
+function offerWholeBroker(offered) {
+  for (const view of [overview, tenants]) {
+    buttonOf(view).hidden = !offered;
+    if (!offered && !view.panel.hidden) show(tabs[1]);
+  }
 }
 function followLink() {
   const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? [];

@@ -1,4 +1,7 @@
 // The steps of an operator that several tests take.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { start, type World } from './harness.js';
@@ -8,6 +11,16 @@ export const mail = 'queue://acme/jobs/mail';
 
 export function startOpen(t: TestContext): Promise<World> {
   return start(t, { FITZ_ADMIN_TOKEN: token, FITZ_ADMIN_OPEN_READS: 'true' });
+}
+
+/** Starts a broker with the admin tokens of a viewer of all tenants, and of an operator of tenant 1. */
+export async function startWithRoles(t: TestContext, environment: Record<string, string> = {}) {
+  const folder = await mkdtemp(join(tmpdir(), 'fitz-tokens-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const [file, viewer, operator] = [join(folder, 'tokens'), 'the-token-of-a-viewer', 'the-token-of-an-operator'];
+  await writeFile(file, `ann viewer all ${viewer}\nbob operator 1 ${operator}\n`);
+  const world = await start(t, { FITZ_ADMIN_TOKENS_FILE: file, FITZ_ADMIN_OPEN_READS: 'true', ...environment });
+  return { world, viewer, operator };
 }
 
 export const press = (page: Page, name: string | RegExp) =>

@@ -6,6 +6,7 @@ import { count, duration, printable } from '../format.js';
 import { type Answers, sessionHoldingsPath } from '../gen/admin.js';
 import { factList } from '../inspector.js';
 import { Table } from '../table.js';
+import { tenantText } from '../tenant_names.js';
 import { link, View } from '../view.js';
 import { holdsOf, nameOf, sdkOf } from './clients.js';
 import { domainViews } from './traffic.js';
@@ -74,7 +75,7 @@ export class ClientView extends View {
       State: `${session.state}, ${duration(session.age_seconds)} old`,
       SDK: sdkOf(session),
       Identity: session.identity || 'anonymous',
-      Family: this.#family,
+      Family: tenantText(this.#family),
       Address: session.address,
       Listener: `${session.listener} (${session.transport})`,
       Holds: holdsOf(session),

@@ -6,6 +6,7 @@ import { count, counted, duration, printable } from '../format.js';
 import { type Answers, sessionsPath } from '../gen/admin.js';
 import { drawHolder } from '../holder.js';
 import { type Column, Table } from '../table.js';
+import { tenantText } from '../tenant_names.js';
 import { link, View } from '../view.js';
 
 type Session = Answers['session'];
@@ -72,7 +73,12 @@ const columns: Column<Client>[] = [
   { ...textColumn('sdk', 'SDK', '1fr', ({ session }) => sdkOf(session)), minor: true },
   { ...textColumn('identity', 'Identity', '0.7fr', ({ session }) => session.identity || 'anonymous'), minor: true },
   textColumn('address', 'Address', '0.9fr', ({ session }) => session.address),
-  { ...numberColumn<Client>('tenant', 'Tenant', ({ session }) => session.family), width: '3.2rem', minor: true },
+  {
+    ...numberColumn<Client>('tenant', 'Tenant', ({ session }) => session.family, tenantText),
+    numeric: false,
+    width: '0.6fr',
+    minor: true,
+  },
   {
     ...numberColumn<Client>('since', 'Age', ({ session }) => session.age_seconds, duration),
     width: '3.4rem',

@@ -5,6 +5,7 @@ import { count, duration, printable, size } from '../format.js';
 import { type Answers, clusterPath, historyPath, overviewPath, statusPath } from '../gen/admin.js';
 import { type Fact, factList } from '../inspector.js';
 import { Table } from '../table.js';
+import { hasName, tenantText } from '../tenant_names.js';
 import { link, View } from '../view.js';
 import { countSuspended } from './delivery.js';
 import { nodeTable, noLeader } from './nodes.js';
@@ -30,6 +31,11 @@ const remedies: Record<string, readonly [text: string, href: string]> = {
 
 const share = ({ used, limit }: Limit): number => used / limit;
 
+function scope({ family }: Limit): string {
+  if (!family) return 'broker';
+  return hasName(family) ? tenantText(family) : `tenant ${family}`;
+}
+
 function amount({ name, used, limit }: Limit): string {
   const format = /_bytes_|_quota$/.test(name) ? size : count;
   const [part, whole] = [format(used), format(limit)];
@@ -44,7 +50,7 @@ export class OverviewView extends View {
     label: 'The limits that are closest to full.',
     columns: [
       { name: 'limit', title: 'Limit', width: '1.45fr', lead: true, value: ({ name }) => name },
-      { name: 'scope', title: 'Of', width: '3.9rem', value: ({ family }) => (family ? `tenant ${family}` : 'broker') },
+      { name: 'scope', title: 'Of', width: '3.9rem', value: scope },
       { name: 'amount', title: 'Used', width: '1fr', numeric: true, value: amount },
       {
         name: 'full',
