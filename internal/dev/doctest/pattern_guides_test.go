@@ -49,6 +49,31 @@ var continuedGuides = []string{
 	"docs/guides/flow-handlers.md", "docs/guides/testing-flows.md", observerGuide,
 }
 
+// goPatternExamples are the Go programs for the patterns that a guide describes without a block, with what they print.
+var goPatternExamples = map[string]string{
+	"attachment": "copied frames\n",
+	"commit":     "invoice for 17\n",
+	"lease": "working on a shard\nstored b1 7\nstored b1 9\nfenced\nstored b2 1\nfenced\n" +
+		"lease://acme/renderers/1 ada\nada holds it, with 0 waiting\nlease://acme/renderers/3 is held by ada\n",
+}
+
+// Each of goPatternExamples prints what it should against an empty broker.
+func TestGoPatternExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds programs")
+	}
+	for name, want := range goPatternExamples {
+		t.Run(name, func(t *testing.T) {
+			ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
+			defer stop()
+			command := []string{"go", "run", "./sdk-templates/go/examples/" + name}
+			if got := runProgram(ctx, t, command, fitz.EnvURL+"="+startBroker(t)); got != want {
+				t.Errorf("printed\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
+}
+
 // testPatternExamples runs each example of a language against an empty broker with a disk.
 func testPatternExamples(t *testing.T, l *languages.Language) {
 	fold := func(text string) string { return strings.ToLower(strings.ReplaceAll(text, "_", "")) }
