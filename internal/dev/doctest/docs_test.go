@@ -338,15 +338,18 @@ func TestQuickStart(t *testing.T) {
 func TestGuideNumbers(t *testing.T) {
 	text := read(t, leaseGuide) + read(t, observerGuide)
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%g s", d.Seconds()) }
-	spread := func(d time.Duration) string {
-		return fmt.Sprintf("| %s | %s to %s |", seconds(d), seconds(time.Duration(float64(d)*(1-fitz.DefaultReconcileJitter))), seconds(time.Duration(float64(d)*(1+fitz.DefaultReconcileJitter))))
+	row := func(ttl string, interval time.Duration) string {
+		low, high := interval.Seconds()*(1-fitz.DefaultReconcileJitter), interval.Seconds()*(1+fitz.DefaultReconcileJitter)
+		return fmt.Sprintf("| %s | %s | %s | %s | %.0f–%.0f s |",
+			ttl, seconds(fitz.DefaultReconcileMin), seconds(fitz.DefaultReconcileMax), seconds(interval), low, high)
 	}
+	mustSay(t, "docs/protocol/observer.md", "OB-40", // the observer guide links to this table
+		fmt.Sprintf("timer range at %g", fitz.DefaultReconcileJitter),
+		row("none", fitz.DefaultReconcileMax),
+		row(seconds(2*fitz.DefaultReconcileMin), fitz.DefaultReconcileMin),
+		row("30 s", 15*time.Second),
+		row(seconds(2*fitz.DefaultReconcileMax), fitz.DefaultReconcileMax))
 	for _, want := range []string{
-		fmt.Sprintf("interval with the defaults (%s, %s, %g)", seconds(fitz.DefaultReconcileMin), seconds(fitz.DefaultReconcileMax), fitz.DefaultReconcileJitter),
-		"| not given " + spread(fitz.DefaultReconcileMax),
-		"| up to " + seconds(2*fitz.DefaultReconcileMin) + " " + spread(fitz.DefaultReconcileMin),
-		"| 30 s " + spread(15*time.Second),
-		"| from " + seconds(2*fitz.DefaultReconcileMax) + " " + spread(fitz.DefaultReconcileMax),
 		fmt.Sprintf("at least %d ms, at most %s", fitz.DefaultLostMarginMin.Milliseconds(), seconds(fitz.DefaultLostMarginMax)),
 		fmt.Sprintf("± %g%%", 100*fitz.DefaultRenewJitter),
 		fmt.Sprintf("sees %d renewals", fitz.DefaultRenewFraction),

@@ -52,7 +52,12 @@ var continuedGuides = []string{
 // goPatternExamples are the Go programs for the patterns that a guide describes without a block, with what they print.
 var goPatternExamples = map[string]string{
 	"attachment": "copied frames\n",
-	"commit":     "invoice for 17\n",
+	"client":     "ready with a JWT\nready with TLS\n",
+	"commit":     "invoice for 17\n2 in stock\nthe total is 42\n",
+	"errors":     "cancelled\n",
+	"job":        "duplicate: false\nduplicate: true\n",
+	"notice":     "only other members hear it on notice://acme/cache/**\n",
+	"outbox":     "100 stored\n",
 	"lease": "working on a shard\nstored b1 7\nstored b1 9\nfenced\nstored b2 1\nfenced\n" +
 		"lease://acme/renderers/1 ada\nada holds it, with 0 waiting\nlease://acme/renderers/3 is held by ada\n",
 }
@@ -64,10 +69,14 @@ func TestGoPatternExamples(t *testing.T) {
 	}
 	for name, want := range goPatternExamples {
 		t.Run(name, func(t *testing.T) {
+			env := []string{fitz.EnvURL + "=" + startBroker(t)}
+			if name == "client" {
+				env = append(env, startSecuredBrokers(t)...)
+			}
 			ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
 			defer stop()
 			command := []string{"go", "run", "./sdk-templates/go/examples/" + name}
-			if got := runProgram(ctx, t, command, fitz.EnvURL+"="+startBroker(t)); got != want {
+			if got := runProgram(ctx, t, command, env...); got != want {
 				t.Errorf("printed\n%s\nwant\n%s", got, want)
 			}
 		})

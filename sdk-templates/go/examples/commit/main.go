@@ -1,10 +1,13 @@
-// Command commit stores a reader's position with its results, as docs/guides/commits.md describes.
+// Command commit shows the patterns that docs/guides/commits.md describes.
 package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
+	"strconv"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -32,7 +35,10 @@ func run(ctx context.Context, client *fitz.Client) error {
 			return err
 		}
 	}
-	return nil
+	if err := restockTwice(ctx, client); err != nil {
+		return err
+	}
+	return report(ctx, client)
 }
 
 // invoice sends one job for each record after the stored position.
@@ -64,4 +70,64 @@ func invoice(ctx context.Context, client *fitz.Client) error {
 		fmt.Printf("invoice for %s\n", record.Body)
 	}
 	return nil
+}
+
+// restockTwice runs two jobs. Each adds one to the stock, however often it is delivered.
+func restockTwice(ctx context.Context, client *fitz.Client) error {
+	const stock = "kv://acme/shop/stock"
+	restock := func(ctx context.Context, m *fitz.QueueMessage) error {
+		item := string(m.Body)
+		for {
+			entry, found, err := client.KV().GetEntry(ctx, stock, item)
+			count := 0
+			if found {
+				count, err = strconv.Atoi(string(entry.Value))
+			}
+			if err != nil {
+				return err
+			}
+			var commit fitz.Commit
+			commit.Put(stock, item, fmt.Append(nil, count+1), &fitz.CommitPutOptions{IfVersion: &entry.Version})
+			_, err = m.Commit(ctx, &commit)
+			if errors.Is(err, fitz.ErrQueueMessageNotFound) {
+				return nil // another delivery has committed
+			}
+			if !errors.Is(err, fitz.ErrKVVersionConflict) {
+				return err
+			}
+		}
+	}
+	const jobs = "queue://acme/shop/restock"
+	worker, err := client.Queue().Consume(ctx, jobs, restock, nil)
+	if err != nil {
+		return err
+	}
+	for range 2 {
+		if _, err := client.Queue().Send(ctx, jobs, []byte("tea"), nil); err != nil {
+			return err
+		}
+	}
+	for changes, err := range client.KV().WatchPrefix(ctx, stock, "tea") { // a service would call client.RunUntilSignal
+		if err != nil {
+			return err
+		}
+		if len(changes) > 0 && string(changes[0].Value) == "2" {
+			break
+		}
+	}
+	fmt.Println("2 in stock")
+	return worker.Drain(ctx)
+}
+
+// report writes a key only while it holds the lease.
+func report(ctx context.Context, client *fitz.Client) error {
+	return client.Lease().Run(ctx, "lease://acme/reports/daily", 30*time.Second, nil, func(ctx context.Context, lease *fitz.Lease) error {
+		var commit fitz.Commit
+		commit.Put("kv://acme/reports/daily", "total", []byte("42"), nil)
+		if _, err := client.Commit(ctx, commit.Fence(lease)); err != nil {
+			return err
+		}
+		fmt.Println("the total is 42")
+		return nil
+	})
 }
