@@ -26,7 +26,8 @@ func main() {
 }
 
 func run(ctx context.Context, client *fitz.Client) error {
-	worker, err := client.RPC().Serve(ctx, "rpc://acme/video/copy", func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
+	const route = "rpc://acme/video/copy"
+	worker, err := client.RPC().Serve(ctx, route, func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
 		if r.Attachment == nil {
 			return nil, errors.New("no film")
 		}
@@ -42,7 +43,7 @@ func run(ctx context.Context, client *fitz.Client) error {
 
 	var copied bytes.Buffer
 	options := &fitz.CallOptions{Upload: strings.NewReader("frames"), Download: &copied}
-	if _, err := client.RPC().Call(ctx, "rpc://acme/video/copy", nil, options); err != nil {
+	if _, err := client.RPC().Call(ctx, route, nil, options); err != nil {
 		return err
 	}
 	fmt.Println("copied", copied.String())

@@ -121,7 +121,8 @@ func restockTwice(ctx context.Context, client *fitz.Client) error {
 
 // report writes a key only while it holds the lease.
 func report(ctx context.Context, client *fitz.Client) error {
-	return client.Lease().Run(ctx, "lease://acme/reports/daily", 30*time.Second, nil, func(ctx context.Context, lease *fitz.Lease) error {
+	const daily = "lease://acme/reports/daily"
+	return client.Lease().Run(ctx, daily, 30*time.Second, nil, func(ctx context.Context, lease *fitz.Lease) error {
 		var commit fitz.Commit
 		commit.Put("kv://acme/reports/daily", "total", []byte("42"), nil)
 		if _, err := client.Commit(ctx, commit.Fence(lease)); err != nil {

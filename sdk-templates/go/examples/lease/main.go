@@ -119,7 +119,8 @@ func fence() {
 
 // listHeld lists the held leases that match a selector, and queries one route.
 func listHeld(ctx context.Context, client *fitz.Client) error {
-	lease, err := client.Lease().Acquire(ctx, "lease://acme/renderers/1", 30*time.Second, &fitz.AcquireOptions{OwnerID: "ada"})
+	ada := &fitz.AcquireOptions{OwnerID: "ada"}
+	lease, err := client.Lease().Acquire(ctx, "lease://acme/renderers/1", 30*time.Second, ada)
 	if err != nil {
 		return err
 	}
@@ -146,7 +147,8 @@ func subscribe(ctx context.Context, client *fitz.Client) error {
 		return err
 	}
 	defer changes.Close()
-	held, err := client.Lease().Acquire(ctx, "lease://acme/renderers/3", 30*time.Second, &fitz.AcquireOptions{OwnerID: "ada"})
+	ada := &fitz.AcquireOptions{OwnerID: "ada"}
+	held, err := client.Lease().Acquire(ctx, "lease://acme/renderers/3", 30*time.Second, ada)
 	if err != nil {
 		return err
 	}

@@ -23,9 +23,10 @@ func main() {
 }
 
 func run(ctx context.Context, client *fitz.Client) error {
+	buffered := &fitz.SendOptions{Buffered: true}
 	for i := range 100 {
 		reading := fmt.Append(nil, i)
-		if _, err := client.Queue().Send(ctx, "queue://acme/plant/readings", reading, &fitz.SendOptions{Buffered: true}); err != nil {
+		if _, err := client.Queue().Send(ctx, "queue://acme/plant/readings", reading, buffered); err != nil {
 			return err
 		}
 	}
