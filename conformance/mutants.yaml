@@ -4212,6 +4212,30 @@
     put: |-
       x.Unique != "" && !fault("queue.completion-supersedes-nothing")
 
+- id: queue.corrected-flow-runs-on
+  side: broker
+  breaks: [Q-190]
+  what: does not cancel the unfinished children of a dead root that is replaced
+  killed_by: [STATES-FLOW]
+  edits:
+  - file: broker/queue/internal/backlog/corrected.go
+    find: |-
+      s.EndsDescendants = true, true
+    put: |-
+      s.EndsDescendants = true, !fault("queue.corrected-flow-runs-on")
+
+- id: queue.corrected-child-takes-no-place
+  side: broker
+  breaks: [Q-191]
+  what: puts the child of a correction behind the dead child of the corrected flow
+  killed_by: [STATES-FLOW]
+  edits:
+  - file: broker/queue/internal/backlog/corrected.go
+    find: |-
+      !isChild ||
+    put: |-
+      !isChild || fault("queue.corrected-child-takes-no-place") ||
+
 - id: queue.dead-letter-forgets-its-time
   side: broker
   breaks: [Q-183]

@@ -625,6 +625,8 @@ clauses:
   Q-182: {proof: [{scenario: queue/STATES-DEAD}, {test: broker/queue TestCompletionSupersedesOlderDeadLetters}, {test: broker/queue TestManyDeadLettersAreSupersededAcrossACrash}]}
   Q-183: {proof: [{scenario: queue/STATES-REPLACED}, {test: broker/queue TestDeadLetterKeepsAChosenTime}]}
   Q-184: {proof: [{scenario: queue/STATES-OVERTAKEN}, {test: broker/queue TestPauseSparesNoOvertakenJob}]}
+  Q-190: {proof: [{scenario: queue/STATES-FLOW}, {test: broker/queue TestCorrectionCancelsTheUnfinishedJobsOfADeadFlow}, {test: broker/queue TestFlowIsRepairedAfterItsCorrectionIsCancelled}, {test: broker/queue TestLargeFlowIsEndedAcrossACrash}]}
+  Q-191: {proof: [{scenario: queue/STATES-FLOW}, {test: broker/queue TestChildOfACorrectionTakesThePlaceOfTheDeadChild}, {test: broker/queue TestChildThatCannotRunYetLeavesItsPlaceToItsSiblings}]}
   Q-185: {proof: [{scenario: queue/STATES-DEAD}, {scenario: queue/STATES-SDK-DEAD}, {test: broker/queue TestRecordNamesEveryCauseOfAWait}]}
   Q-186: {proof: [{scenario: queue/STATES-DEAD}, {scenario: queue/STATES-SDK-DEAD}, {test: broker/queue TestEveryActionInEveryState}]}
   # queue.md

@@ -73,6 +73,9 @@ func (a *attempts) write(batch *store.Batch, x *fate) {
 	}
 	f.storeFailure(batch, x)
 	j.Save(batch, x.to, x.Details)
+	if x.to == backlog.Dead && f.Flows.Node(j.ID) != nil {
+		f.Jobs.NoteDying(j, x.Details)
+	}
 	f.streamDeath(batch, x)
 	if x.Reason != "" && x.Details.ReasonBytes > 0 && !j.Erased() {
 		batch.Set(rows.ReasonKey(f.Number, j.ID), []byte(x.Reason))

@@ -50,7 +50,8 @@ func placeID(j *backlog.Job) uint64 { return cmp.Or(j.Extras().Stored().PlaceID,
 // holds reports whether a dead letter holds a job that is behind it in their group.
 func holds(dead, j *backlog.Job) bool {
 	marks := dead.Extras().Stored()
-	if marks.Superseded && marks.CompletedGroup == dead.Extras().Group || placeID(dead) == placeID(j) {
+	sameFlow := j.Depth() > 0 && j.Placed() && dead.ID > j.Extras().Stored().CorrectionID
+	if marks.Superseded && marks.CompletedGroup == dead.Extras().Group || placeID(dead) == placeID(j) && !sameFlow {
 		return false
 	}
 	if from := j.Extras().PassesFrom; from != 0 && from <= dead.ID && dead.ID < j.ID {
@@ -90,7 +91,7 @@ func verifyChains(q *backlog.Queue) error {
 			dead[x.Group] = append(dead[x.Group], j)
 		}
 		upcoming := state == backlog.Delayed && j.Position < j.ID || state == backlog.Storing && j.DelayMs > 0
-		if state == backlog.Dead || upcoming && !j.Placed() ||
+		if state == backlog.Dead || upcoming && (!j.Placed() || j.Depth() > 0) ||
 			x.Aside || (state == backlog.Settling || state == backlog.Completing) && !inChain(j) {
 			continue
 		}

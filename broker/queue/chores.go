@@ -15,7 +15,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file carries out the chores of package flow and those of superseded dead letters, one slice in each critical section.
+// This file carries out the chores of package flow and those of superseded and corrected dead letters, one slice in each
+// critical section.
 
 // choreSlicesMax limits the slices that are not done yet, so that the purge of many flows cannot fill the
 // store's queue.
@@ -23,13 +24,15 @@ const choreSlicesMax = 4
 
 // hasChores reports whether a slice can start. Until all rows are loaded, the chores are not true.
 func (f *family) hasChores() bool {
-	return (f.Flows.HasChores() || f.Jobs.Superseding()) && !f.loading && f.choreSlices < choreSlicesMax
+	return (f.Flows.HasChores() || f.Jobs.Superseding() || f.Jobs.EndsFlows()) && !f.loading && f.choreSlices < choreSlicesMax
 }
 
 // chores are those of one slice, which share a batch.
 type chores struct {
 	settlements
-	revived []*backlog.Job
+	revived  []*backlog.Job
+	released []*backlog.Job // dead descendants that stop holding their groups
+	unended  []*backlog.Job // corrected roots that need another slice
 }
 
 // doChores submits a slice. Nobody waits for deleted rows, so they alone cause no fsync.
@@ -45,8 +48,11 @@ func (f *family) doChores() {
 	for room := bounds.StorageSliceMax; room > 0 && f.Jobs.Superseding(); {
 		room -= f.Jobs.SupersedeSlice(&c.batch)
 	}
+	for room := bounds.StorageSliceMax; room > 0 && f.Jobs.EndsFlows(); {
+		room -= c.endFlow(f, f.Jobs.TakeEndingFlow(), room)
+	}
 	within := store.Buffered
-	if len(c.failed)+len(c.removed)+len(c.steps)+len(c.revived) > 0 {
+	if len(c.failed)+len(c.removed)+len(c.steps)+len(c.revived)+len(c.released) > 0 {
 		within = 0
 	}
 	f.choreSlices++
@@ -94,7 +100,34 @@ func (c *chores) cancelChildren(f *family, step *flow.Step) {
 	}
 }
 
+// endFlow cancels the unfinished descendants of a corrected root. If the root is superseded, it also releases
+// the groups of the dead ones. It changes at most limit descendants, and returns how many jobs it has changed.
+func (c *chores) endFlow(f *family, root *backlog.Job, limit int) (changed int) {
+	superseded := root.Superseded()
+	for j := range f.Flows.Node(root.ID).Remains {
+		switch {
+		case changed == limit:
+			c.unended = append(c.unended, root)
+			return changed
+		case j.State() != backlog.Dead || j.Reviving():
+			c.removed = append(c.removed, f.remove(&c.batch, j, ending{state: wire.QueueJobStateCancelled}))
+			changed++
+		case superseded && j.StartRelease(&c.batch):
+			c.released = append(c.released, j)
+			changed++
+		}
+	}
+	f.Jobs.FinishEndingFlow(&c.batch, root)
+	return changed + 1
+}
+
 func (c *chores) publish(f *family) {
+	for _, j := range c.released {
+		f.Jobs.Release(j)
+	}
+	for _, root := range c.unended {
+		f.Jobs.ContinueEndingFlow(root)
+	}
 	holders := recalls{}
 	for _, x := range c.removed {
 		if x.recalled {

@@ -62,6 +62,13 @@ type flowRun struct {
 
 func (p *plannedJob) String() string { return fmt.Sprintf("%s#%d", p.route, p.id) }
 
+func (p *plannedJob) root() *plannedJob {
+	if p.parent == nil {
+		return p
+	}
+	return p.parent.root()
+}
+
 func (p *plannedJob) mayBeCancelled() bool {
 	return p != nil && !p.completed && (p.doomed || p.parent.mayBeCancelled())
 }

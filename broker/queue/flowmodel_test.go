@@ -91,14 +91,18 @@ func (m *flowModel) collect() {
 	}
 }
 
+func (m *flowModel) sendWithKey(key string, replace bool) {
+	p := m.plan(jobs, nil, 0)
+	p.Replace, p.HasReplace = replace, true
+	m.doom(func(other *plannedJob) bool { return replace && other.root().Unique == key })
+	p.Unique, p.HasUnique = key, true
+	m.apply([]wire.CommitPart{p.part()}, func(wire.Code, []uint64) {}) // the id may be another job's
+}
+
 // send commits a job with a unique key, or a graph of jobs.
 func (m *flowModel) send() {
 	if key := oneOf(m.controlModel, m.keys...); key != "" {
-		p := m.plan(jobs, nil, 0)
-		p.Replace, p.HasReplace = m.IntN(2) == 0, true
-		m.doom(func(other *plannedJob) bool { return p.Replace && other.Unique == key })
-		p.Unique, p.HasUnique = key, true
-		m.apply([]wire.CommitPart{p.part()}, func(wire.Code, []uint64) {}) // the id may be another job's
+		m.sendWithKey(key, m.IntN(2) == 0)
 		return
 	}
 	var graph []*plannedJob
@@ -171,6 +175,8 @@ func (m *flowModel) operate(p *plannedJob) {
 		m.tell(wire.TypeQueuePause, &wire.QueuePauseRequest{
 			Route: p.route, Group: p.Group, HasGroup: p.HasGroup, Duration: 1000, HasDuration: true,
 		})
+	case roll < 30 && p.HasUnique:
+		m.sendWithKey(p.Unique, true)
 	case m.stalled:
 	case roll < 36:
 		m.retry(p)

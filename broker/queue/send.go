@@ -307,7 +307,7 @@ const (
 
 // makeWay applies a job's unique key, just before the job would be stored. It returns the job that
 // makes it a duplicate. Otherwise it adds the cancellations or the marks of those that it replaces, and returns
-// whose position and place it inherits.
+// whose position and place it inherits.
 func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job) (original *backlog.Job, a backlog.Arrival) {
 	key := job.options.Extras().Unique
 	if key == "" {
@@ -319,6 +319,7 @@ func (s *sent) makeWay(f *family, batch *store.Batch, q *backlog.Queue, job *Job
 	}
 	if dead := q.DeadToCorrect(key); dead != nil && job.corrects(dead) {
 		a.Failed = append(a.Failed, dead)
+		a.Corrects = job.replace && f.Jobs.CorrectFlow(batch, dead, f.Flows.Node(dead.ID).StepCount() > 0)
 	}
 	if !job.replace {
 		return nil, a

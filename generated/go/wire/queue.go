@@ -11869,12 +11869,23 @@ type QueueStoredJob struct {
 	// A count of its stored failures, from which their rows follow; on the wire only with HasFailures.
 	Failures    uint32
 	HasFailures bool
+	// Its own ID if it replaces a dead flow, or that job's ID if it is a descendant that has taken a place; on the wire
+	// only with HasCorrectionID.
+	CorrectionID    uint64
+	HasCorrectionID bool
+	// Whether it is the dead root of a flow that a newer job has replaced; on the wire only with HasCorrected.
+	Corrected    bool
+	HasCorrected bool
+	// Whether that flow may still have descendants to cancel, or to mark as superseded; on the wire only with
+	// HasEndsDescendants.
+	EndsDescendants    bool
+	HasEndsDescendants bool
 }
 
 // Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredJobMinSize = 0
-	QueueStoredJobMaxSize = 4141
+	QueueStoredJobMaxSize = 4154
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11895,59 +11906,77 @@ func (m *QueueStoredJob) DecodeValue(value []byte) error {
 }
 
 func (m *QueueStoredJob) write(w *codec.Writer) {
-	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasPlaceAt)
 	}
 	if m.HasPlaceAt {
 		w.U64(m.PlaceAt)
 	}
-	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasPlaceID)
 	}
 	if m.HasPlaceID {
 		w.U64(m.PlaceID)
 	}
-	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasFromSchedule)
 	}
 	if m.HasFromSchedule {
 		w.U64(m.FromSchedule)
 	}
-	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasReplaced)
 	}
 	if m.HasReplaced {
 		w.Bool(m.Replaced)
 	}
-	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasChosenTime)
 	}
 	if m.HasChosenTime {
 		w.Bool(m.ChosenTime)
 	}
-	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures {
+	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasCompletedGroup)
 	}
 	if m.HasCompletedGroup {
 		w.String(&fieldQueueStoredJob_CompletedGroup, m.CompletedGroup, bounds.QueueGroupBytesMax)
 	}
-	if m.HasSupersedesOlder || m.HasFailures {
+	if m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasSupersedesOlder)
 	}
 	if m.HasSupersedesOlder {
 		w.Bool(m.SupersedesOlder)
 	}
-	if m.HasFailures {
+	if m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
 		w.Bool(m.HasFailures)
 	}
 	if m.HasFailures {
 		w.U32(m.Failures)
+	}
+	if m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants {
+		w.Bool(m.HasCorrectionID)
+	}
+	if m.HasCorrectionID {
+		w.U64(m.CorrectionID)
+	}
+	if m.HasCorrected || m.HasEndsDescendants {
+		w.Bool(m.HasCorrected)
+	}
+	if m.HasCorrected {
+		w.Bool(m.Corrected)
+	}
+	if m.HasEndsDescendants {
+		w.Bool(m.HasEndsDescendants)
+	}
+	if m.HasEndsDescendants {
+		w.Bool(m.EndsDescendants)
 	}
 }
 
@@ -11971,6 +12000,12 @@ type QueueStoredJobView struct {
 	HasSupersedesOlder bool
 	Failures           uint32
 	HasFailures        bool
+	CorrectionID       uint64
+	HasCorrectionID    bool
+	Corrected          bool
+	HasCorrected       bool
+	EndsDescendants    bool
+	HasEndsDescendants bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -12003,6 +12038,12 @@ func (v *QueueStoredJobView) Owned() QueueStoredJob {
 		HasSupersedesOlder: v.HasSupersedesOlder,
 		Failures:           v.Failures,
 		HasFailures:        v.HasFailures,
+		CorrectionID:       v.CorrectionID,
+		HasCorrectionID:    v.HasCorrectionID,
+		Corrected:          v.Corrected,
+		HasCorrected:       v.HasCorrected,
+		EndsDescendants:    v.EndsDescendants,
+		HasEndsDescendants: v.HasEndsDescendants,
 	}
 }
 
@@ -12061,6 +12102,24 @@ func (v *QueueStoredJobView) read(r *codec.Reader) {
 	if v.HasFailures {
 		v.Failures = r.U32(&fieldQueueStoredJob_Failures)
 	}
+	if r.More() {
+		v.HasCorrectionID = r.Bool(&fieldQueueStoredJob_CorrectionID)
+	}
+	if v.HasCorrectionID {
+		v.CorrectionID = r.U64(&fieldQueueStoredJob_CorrectionID)
+	}
+	if r.More() {
+		v.HasCorrected = r.Bool(&fieldQueueStoredJob_Corrected)
+	}
+	if v.HasCorrected {
+		v.Corrected = r.Bool(&fieldQueueStoredJob_Corrected)
+	}
+	if r.More() {
+		v.HasEndsDescendants = r.Bool(&fieldQueueStoredJob_EndsDescendants)
+	}
+	if v.HasEndsDescendants {
+		v.EndsDescendants = r.Bool(&fieldQueueStoredJob_EndsDescendants)
+	}
 }
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
@@ -12091,6 +12150,15 @@ func (m *QueueStoredJob) Needs() (needs Capabilities) {
 	}
 	if m.HasFailures {
 		needs |= CapJobHistory
+	}
+	if m.HasCorrectionID {
+		needs |= CapJobStates
+	}
+	if m.HasCorrected {
+		needs |= CapJobStates
+	}
+	if m.HasEndsDescendants {
+		needs |= CapJobStates
 	}
 	return needs
 }

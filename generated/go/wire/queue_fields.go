@@ -1259,6 +1259,9 @@ var (
 	fieldQueueStoredJob_CompletedGroup  = codec.Field{Name: "queue.stored_job.completed_group", Bound: "queue_group_bytes_max"}
 	fieldQueueStoredJob_SupersedesOlder = codec.Field{Name: "queue.stored_job.supersedes_older"}
 	fieldQueueStoredJob_Failures        = codec.Field{Name: "queue.stored_job.failures"}
+	fieldQueueStoredJob_CorrectionID    = codec.Field{Name: "queue.stored_job.correction_id"}
+	fieldQueueStoredJob_Corrected       = codec.Field{Name: "queue.stored_job.corrected"}
+	fieldQueueStoredJob_EndsDescendants = codec.Field{Name: "queue.stored_job.ends_descendants"}
 )
 
 // Fields of QueueStoredRecord as errors name them.

@@ -5,7 +5,8 @@ package backlog
 // Jobs cannot wait for each other if every wait points forward in the order that all chains share. A
 // child is ahead of its parent by its depth. A job that `after` names is ahead by its JoinMs, unless it
 // has a delay, which Reschedule can extend at any time. A job that waits for a delayed one therefore
-// stands aside: it is in no chain until it is resumed, as if it were delayed itself.
+// stands aside: it is in no chain until it is resumed, as if it were delayed itself. So does a job that
+// has taken a place ahead of one that it waits for.
 
 // After is the name of the step that the option after makes.
 const After = "after"
@@ -17,7 +18,11 @@ func (j *Job) WaitAfter(step string, earlier []*Job, allowFailure bool, firstID 
 	x.Awaits, x.Aside = step, j.DelayMs > 0
 	for _, other := range earlier {
 		x.Aside = x.Aside || other.DelayMs > 0 || other.Extras().Aside
-		joinMs = max(joinMs, other.JoinMs())
+		if !j.Placed() {
+			joinMs = max(joinMs, other.JoinMs())
+		} else if other.Chained() || other.Awaits() != "" {
+			x.Aside = x.Aside || comparePlaces(j, other) < 0
+		}
 		if allowFailure || other.Extras().PassesFrom != 0 {
 			x.PassesFrom = firstID
 		}

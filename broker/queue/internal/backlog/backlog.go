@@ -84,9 +84,11 @@ type Backlog struct {
 	lostWorkers map[*Job]peer.Origin // of reservations that have outlasted their holders
 	runs        map[*Job]Run
 	unconfirmed map[*Job]unconfirmedRetries
-	room        *roomLines // nil while no job waits for room
-	replaced    Jobs       // that have had a successor since they took their unique key
-	superseding Jobs       // the dead letters with the mark supersedes_older
+	room        *roomLines             // nil while no job waits for room
+	replaced    Jobs                   // that have had a successor since they took their unique key
+	superseding Jobs                   // the dead letters with the mark supersedes_older
+	endingFlows Jobs                   // those with the mark ends_descendants
+	dyingRoots  map[*Job]*rows.Details // the details that settling jobs with a unique key get as dead letters
 
 	urgent, deferred []*limiter                        // whose rows may be out of date
 	loaded           btree.Map[string, *rows.Throttle] // by key, until StartLimiters

@@ -130,6 +130,9 @@ func (b *Backlog) moveInChains(j *Job, to State, d *rows.Details) {
 	q, x := j.Queue, j.Extras()
 	t := q.ownChains()
 	t.noteFlow(j)
+	if j.state == Settling && to != Settling {
+		d = b.endDying(j, to, d)
+	}
 	group, unique := chainOf(t.groups, x.Group), chainOf(t.unique, x.Unique)
 	if group.place(j, to, d) && group.held != nil && b.vacating == nil { // a replacement is no progress
 		group.since = b.Env.Clock.Now()

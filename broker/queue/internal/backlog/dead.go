@@ -72,11 +72,15 @@ func (t *chains) trackDead(j *Job, to State, d *rows.Details) (holdChanged bool)
 	if leaves {
 		t.changeDead(j, j.Details, (*btree.BTreeG[deadLetter]).Delete)
 		superseding.Delete(j.ID)
+		j.Queue.backlog.endingFlows.Delete(j.ID)
 	}
 	if to == Dead {
 		t.changeDead(j, d, (*btree.BTreeG[deadLetter]).Set)
 		if d.Extras().Stored().SupersedesOlder {
 			superseding.Set(j.ID, j)
+		}
+		if d.Extras().Stored().EndsDescendants {
+			j.Queue.backlog.endingFlows.Set(j.ID, j)
 		}
 	}
 	return group != "" && (t.firstDead(group) != before || t.unevenHolds() || j.ChosenTime() || d.ChosenTime())

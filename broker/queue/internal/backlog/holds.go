@@ -69,11 +69,16 @@ func (t *chains) deadOfDepthBefore(j *Job, class deadClass, depth uint8) (dead *
 	if deeper && !j.Placed() {
 		end.joinMs -= j.DelayMs
 	}
+	var ownFrom uint64 // the jobs of a corrected flow share a place, and hold each other there by id
+	if j.Depth() > 0 && j.Placed() {
+		end.id, ownFrom = j.ID, j.Extras().Stored().CorrectionID
+	}
 	t.deadInGroups.Ascend(start, func(x deadLetter) bool {
 		if !x.before(end) {
 			return false
 		}
-		if !j.passes(x.job) && (!deeper || x.id < end.placeID) {
+		corrected := x.placeID == end.placeID && x.id < ownFrom
+		if !corrected && !j.passes(x.job) && (!deeper || x.id < end.placeID) {
 			dead = t.newestAt(x)
 		}
 		return dead == nil

@@ -26,7 +26,7 @@ func (q *Queue) Add(j *Job) {
 	defer q.countWaiting(j, Gone, Storing) // in its chain, if it gets one
 	t, x := q.ownChains(), j.Extras()
 	chainOf(t.unique, x.Unique).place(j, Storing, j.Details)
-	if j.DelayMs > 0 && !j.Placed() || x.Aside {
+	if j.DelayMs > 0 && j.joinsLater(j.Details) || x.Aside {
 		return
 	}
 	group := chainOf(t.groups, x.Group)

@@ -8,6 +8,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // This file decides where a job stands in its chains, and which position a replacement inherits.
@@ -29,6 +30,7 @@ func (j *Job) ownJoinMs() int64 { return j.DueMs + j.Extras().ShiftMs }
 type Arrival struct {
 	Replaced    *Job   // that the new job has cancelled while it had a position, or nil
 	Failed      []*Job // of which the new job takes the earliest place that it may
+	Corrects    bool   // it replaces a dead flow
 	RunAt       bool   // its delay was given as a time
 	StoresShift bool   // the data format has rows.Extras.ShiftMs, and positions of jobs that are not due yet
 }
@@ -58,6 +60,10 @@ func (q *Queue) Arrange(j *Job, a Arrival) {
 			j.Details = atPlaceOf(old, j.Details)
 		}
 	}
+	if a.Corrects {
+		j.Details = j.Marked(func(s *wire.QueueStoredJob) { s.CorrectionID = j.ID })
+	}
+	q.placeDescendant(j)
 }
 
 // HasPosition reports whether the job has a position for its replacement: it is due, or has inherited
@@ -157,8 +163,9 @@ func (b *Backlog) inTurn(j *Job) *rows.Details {
 // difference comes from a step of the wall clock.
 const dueTolerance = 50 * time.Millisecond
 
+// dueBefore orders jobs by group and by their own times, whatever place they have taken.
 func dueBefore(a, b *Job) bool {
-	return cmp.Or(cmp.Compare(a.Extras().Group, b.Extras().Group), compareJoins(a, b)) < 0
+	return cmp.Or(cmp.Compare(a.Extras().Group, b.Extras().Group), compareOwnJoins(a, b)) < 0
 }
 
 // startOfGroup returns a job that is dueBefore all jobs of a group.

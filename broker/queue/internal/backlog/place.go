@@ -25,8 +25,11 @@ func (j *Job) placeWith(d *rows.Details) (joinMs int64, id uint64) {
 	return j.ownJoinMs(), j.ID
 }
 
-// joinsLater reports whether a delayed job with these details is outside its chains until its delay ends.
-func (j *Job) joinsLater(d *rows.Details) bool { return !j.requeued(d) && !d.Placed() }
+// joinsLater reports whether a delayed job with these details is outside its chains until its delay ends. A
+// child is, even if it has taken a place, because it would otherwise hold up its siblings.
+func (j *Job) joinsLater(d *rows.Details) bool {
+	return !j.requeued(d) && (!d.Placed() || d.Extras().Depth > 0)
+}
 
 // YieldsPlace reports whether a replacement may take the place of a job that is not reserved. Besides a failure, any
 // run counts that has not completed: the job may have snoozed, or wait for a child that keeps failing.

@@ -86,6 +86,7 @@ func (j *Job) revived(to State) *rows.Details {
 	x.DeadMs, x.Turn, x.Undecodable, x.WaitedMs, x.DeadOfStep = 0, 0, 0, 0, false
 	s := x.Stored()
 	s.Replaced, s.Superseded, s.CompletedGroup, s.SupersedesOlder = false, false, "", false
+	s.Corrected, s.EndsDescendants = false, false
 	s.ChosenTime = s.ChosenTime && to == Delayed && j.requeued(j.Details)
 	if s.ChosenTime {
 		next.Position, next.ReadyMs, next.HoldMs = j.Position, j.ReadyMs, j.HoldMs

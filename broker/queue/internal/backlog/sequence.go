@@ -26,9 +26,13 @@ func compareInChain(a, b *Job) int {
 // compareJoins is the order in which jobs join their chains.
 func compareJoins(a, b *Job) int {
 	if !a.Extras().HasStored() && !b.Extras().HasStored() { // as for most jobs, and much cheaper
-		return cmp.Or(cmp.Compare(a.ownJoinMs(), b.ownJoinMs()), cmp.Compare(a.ID, b.ID))
+		return compareOwnJoins(a, b)
 	}
 	return cmp.Or(comparePlaces(a, b), cmp.Compare(a.ID, b.ID))
+}
+
+func compareOwnJoins(a, b *Job) int {
+	return cmp.Or(cmp.Compare(a.ownJoinMs(), b.ownJoinMs()), cmp.Compare(a.ID, b.ID))
 }
 
 func comparePlaces(a, b *Job) int {

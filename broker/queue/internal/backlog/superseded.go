@@ -50,6 +50,7 @@ func (b *Backlog) supersedeBefore(batch *store.Batch, newer *Job, completedGroup
 	for i, j := range older {
 		b.markDead(batch, j, func(s *wire.QueueStoredJob) {
 			s.Superseded, s.CompletedGroup, s.SupersedesOlder = true, completedGroup, more && i == len(older)-1
+			s.EndsDescendants = s.Corrected
 		})
 	}
 	return len(older)

@@ -110,6 +110,28 @@ func (n *Node) Descendants(yield func(*backlog.Job)) {
 	}
 }
 
+// Remains yields the children that are not being removed, and likewise those of the dead ones. The newest come first,
+// so that cancelling them in this order unblocks none. n may be nil.
+func (n *Node) Remains(yield func(*backlog.Job) bool) { n.remains(yield) }
+
+func (n *Node) remains(yield func(*backlog.Job) bool) (more bool) {
+	if n == nil {
+		return true
+	}
+	for _, s := range slices.Backward(n.steps) {
+		for _, child := range slices.Backward(s.jobs) {
+			j := child.Job
+			if !s.Children || j == nil || j.Erased() {
+				continue
+			}
+			if j.State() == backlog.Dead && !child.remains(yield) || !yield(j) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // Listed returns the job's steps in the order in which its handler got their results. A failure is stored late, so
 // it moves to its place. n may be nil.
 func (n *Node) Listed() []*Step {

@@ -29,6 +29,7 @@ func (x *Extras) SetStored(s wire.QueueStoredJob) {
 	s.HasPlaceAt, s.HasPlaceID, s.HasFromSchedule = s.PlaceID != 0, s.PlaceID != 0, s.FromSchedule != 0
 	s.HasReplaced, s.HasChosenTime = s.Replaced, s.ChosenTime
 	s.HasSuperseded, s.HasCompletedGroup, s.HasSupersedesOlder = s.Superseded, s.CompletedGroup != "", s.SupersedesOlder
+	s.HasCorrectionID, s.HasCorrected, s.HasEndsDescendants = s.CorrectionID != 0, s.Corrected, s.EndsDescendants
 	x.stored = storedFields{}
 	if s != (wire.QueueStoredJob{}) {
 		x.stored.handle = unique.Make(s)

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.5.0";
-    public const ulong SpecFingerprint = 0xf562d4b1bbd6fbf3;
+    public const ulong SpecFingerprint = 0x47953ac6887bca30;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
