@@ -6110,3 +6110,53 @@
       send.After, send.HasAfter = append(send.After, uint32(index)), true
     put: |-
       if !fault("flow.sdk-after-dropped") { send.After, send.HasAfter = append(send.After, uint32(index)), true }
+
+- id: history.trace-lost
+  side: broker
+  breaks: [Q-200]
+  what: stores a failure without its trace
+  killed_by: [HISTORY-FAILURES]
+  edits:
+  - file: broker/queue/failures.go
+    find: |-
+      return &failure{peer.OriginOf(s), string(x.Reason),
+    put: |-
+      if fault("history.trace-lost") { x.Trace = nil }
+      return &failure{peer.OriginOf(s), string(x.Reason),
+
+- id: history.failures-out-of-order
+  side: broker
+  breaks: [Q-201]
+  what: returns the latest failure of a job before its first
+  killed_by: [HISTORY-FAILURES]
+  edits:
+  - file: broker/queue/failures.go
+    find: |-
+      s.Reply(call, domain.Encode(&wire.QueueFailuresReply{Failures: all}))
+    put: |-
+      if fault("history.failures-out-of-order") && len(all) > 1 { all[0], all[len(all)-1] = all[len(all)-1], all[0] }
+      s.Reply(call, domain.Encode(&wire.QueueFailuresReply{Failures: all}))
+
+- id: history.failures-unlimited
+  side: broker
+  breaks: [Q-202]
+  what: stores a failure beyond queue_failure_bytes_max
+  killed_by: [HISTORY-LIMIT]
+  edits:
+  - file: broker/queue/internal/failures/writer.go
+    find: |-
+      case w.bytes+size > limit:
+    put: |-
+      case w.bytes+size > limit && !fault("history.failures-unlimited"):
+
+- id: history.sdk-trace-for-older-broker
+  side: sdk
+  breaks: [Q-203]
+  what: sends a trace to a broker that lacks the capability
+  killed_by: [HISTORY-SDK-FAILURES]
+  edits:
+  - file: generated/go/fitz/queue_outcomes.go
+    find: |-
+      if o.isDiagnosed() && (
+    put: |-
+      if o.isDiagnosed() && !fault("history.sdk-trace-for-older-broker") && (

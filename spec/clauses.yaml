@@ -550,9 +550,10 @@ clauses:
   Q-123: {proof: [{scenario: queue/ENDINGS-GAP}, {test: broker/queue TestEndingsModel}, {test: broker/queue TestJobsEndWhateverBecomesOfTheirStream}, {test: broker/queue TestEndingsWaitForAFullDiskThroughARestart}]}
   Q-124: {proof: [{scenario: queue/ENDINGS-LOOP}, {test: broker/queue TestEndingsGiveCallbacksButNoLoop}]}
   # queue-history.md
-  Q-200: {proof: [{test: broker/queue TestJobKeepsItsFirstAndLatestFailures}, {test: broker/queue TestLossIsAFailureOfItsWorker}]}
-  Q-201: {proof: [{test: broker/queue TestJobKeepsItsFirstAndLatestFailures}]}
-  Q-202: {proof: [{test: broker/queue TestOutageStaysWithinTheLimitOfFailures}]}
+  Q-200: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}, {test: broker/queue TestLossIsAFailureOfItsWorker}]}
+  Q-201: {proof: [{scenario: queue/HISTORY-FAILURES}, {test: broker/queue TestJobKeepsItsFirstAndLatestFailures}]}
+  Q-202: {proof: [{scenario: queue/HISTORY-LIMIT}, {test: broker/queue TestOutageStaysWithinTheLimitOfFailures}]}
+  Q-203: {proof: [{scenario: queue/HISTORY-SDK-FAILURES}, {test: sdk-templates/go/package/tests TestCausesAndTraceOfAHandlersError}, {test: sdk-templates/go/package/tests TestManyLargeTracesAreAllSettled}]}
   # queue-management.md
   Q-51: {proof: [{test: broker/queue TestPeekPages}, {test: broker/queue TestBodyIsOmittedOnlyIfItDoesNotFit}, {scenario: queue/QUEUE-PEEK}]}
   Q-102: {proof: [{scenario: queue/STEER-NAMES}, {test: broker/queue TestNamesReachOnlyClientsThatAskAndFitTheReply}]}

@@ -59,7 +59,7 @@ func New(p *descriptor.Protocol) (*API, error) {
 // checkSection rejects a bound or an enumeration that does not exist.
 func (api *API) checkSection(d *descriptor.Domain, section model.HTTP) error {
 	source := api.Spec.Domain(d.Name)
-	for _, name := range section.Cut {
+	for _, name := range slices.Concat(section.Cut, section.CutMiddle) {
 		if api.Spec.Bound(name) == nil {
 			return descriptor.Errorf(source.Pos, "http.cut: there is no bound %s", name)
 		}

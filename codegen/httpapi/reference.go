@@ -74,6 +74,8 @@ func (api *API) describe(m *Member, isRequest bool) string {
 func (api *API) limits(m *Member) string {
 	limit := httpshape.Cite(m.Limit)
 	switch {
+	case m.KeepsEnd:
+		return fmt.Sprintf("a longer text is cut in the middle to %d bytes%s", m.Max, limit)
 	case m.Cut:
 		return fmt.Sprintf("a longer text is cut to %d bytes%s", m.Max, limit)
 	case m.Large:

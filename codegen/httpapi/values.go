@@ -30,7 +30,8 @@ func (x *mapper) value(f *descriptor.Field, name string) *Member {
 		m.Kind = httpshape.UUID
 	case descriptor.Text:
 		m.Kind = httpshape.String
-		m.Cut = x.isRequest && slices.Contains(x.section.Cut, m.Limit)
+		m.KeepsEnd = x.isRequest && slices.Contains(x.section.CutMiddle, m.Limit)
+		m.Cut = m.KeepsEnd || x.isRequest && slices.Contains(x.section.Cut, m.Limit)
 	case descriptor.Blob:
 		m.Kind = httpshape.Bytes
 	case descriptor.Route:

@@ -7,6 +7,7 @@ func httpSection(v node) model.HTTP {
 	return model.HTTP{
 		Rename:      v.get("rename").keyValues(),
 		Cut:         v.get("cut").strings(),
+		CutMiddle:   v.get("cut_middle").strings(),
 		ClosedEnums: v.get("closed_enums").strings(),
 		Endpoints:   rows(v.get("endpoints"), httpEndpoint),
 		Withheld: list(v.get("withheld"), func(v node) *model.Withheld {

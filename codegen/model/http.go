@@ -7,6 +7,7 @@ import "net/http"
 type HTTP struct {
 	Rename      []KeyValue // fields that have another name in every endpoint
 	Cut         []string   // bounds to which a request's strings are cut
+	CutMiddle   []string   // likewise, but a string keeps its start and its end
 	ClosedEnums []string   // enumerations whose values the schemas of replies list
 	Endpoints   []*Endpoint
 	Withheld    []*Withheld

@@ -64,6 +64,7 @@ type Member struct {
 	Fixed    bool   // a request cannot have it, so Default always applies
 	Negated  bool   // of a Bool
 	Cut      bool   // a String above Max is shortened, not rejected
+	KeepsEnd bool   // with Cut, the String loses its middle
 	Inlines  bool   // the Bool has no Path, and asks for the content of the reply's large bodies
 	OmitZero bool   // a reply leaves out the zero value
 	When     string // a reply has it only if the field at this Path is not zero

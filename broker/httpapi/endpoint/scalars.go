@@ -67,7 +67,11 @@ func (p *parser) cutText(m *httpshape.Member, value []byte, target reflect.Value
 	if json.Unmarshal(value, &text) != nil || value[0] != '"' {
 		return errors.New("must be a string")
 	}
-	target.SetString(codec.CutText(text, int(p.most(m))))
+	cut := codec.CutText
+	if m.KeepsEnd {
+		cut = codec.CutMiddle
+	}
+	target.SetString(cut(text, int(p.most(m))))
 	return nil
 }
 

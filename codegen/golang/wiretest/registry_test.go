@@ -54,13 +54,13 @@ func TestSetLimits(t *testing.T) {
 		if err := limits.Set(b.Name, b.Least); b.OperatorMayChange && err != nil {
 			t.Error(err)
 		}
-		// For these, 0 switches something off (W-66, Q-17, Q-18, Q-49, A-28, passing and the small window of a stream consumer,
+		// For these, 0 switches something off (W-66, Q-17, Q-18, Q-49, Q-202, A-28, passing and the small window of a stream consumer,
 		// the metrics of single queues, and the budget of Q-25). For the excess of flows, it selects a quarter of the limit.
 		// For queue_overtaken_ms, it selects queue_stall_ms.
 		optional := []string{"heartbeat_ms", "queue_loss_window_ms", "queue_attempts_max", "queue_lenient_losses",
 			"connections_per_address_max", "queue_metrics_series_max", "stream_consumer_metrics_series_max",
 			"stream_consumer_passed_streams_max", "stream_consumer_small_window_max", "queue_index_total_bytes_max",
-			"queue_flow_excess_bytes_max", "queue_overtaken_ms"}
+			"queue_flow_excess_bytes_max", "queue_overtaken_ms", "queue_failure_bytes_max"}
 		if b.Least == 0 && b.OperatorMayChange && !slices.Contains(optional, b.Name) {
 			t.Errorf("%s can be 0", b.Name)
 		}

@@ -355,7 +355,7 @@ var All = []httpshape.Endpoint{
 		{Name: "pause", Kind: "duration", Path: "Settlements*.Pause?", Min: 1, Max: 86400000, Limit: "queue_worker_pause_ms_max", Unit: 1},
 		{Name: "pause_queue", Kind: "bool", Path: "Settlements*.PauseQueue?"},
 		{Name: "causes", Kind: "string", Path: "Settlements*.Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
-		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, Max: 8192, Limit: "queue_trace_bytes_max"},
+		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, KeepsEnd: true, Max: 8192, Limit: "queue_trace_bytes_max"},
 	}},
 	{Name: "queue.reject", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -369,7 +369,7 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "reason", Kind: "string", Path: "Settlements*.Reason?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 		{Name: "causes", Kind: "string", Path: "Settlements*.Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
-		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, Max: 8192, Limit: "queue_trace_bytes_max"},
+		{Name: "trace", Kind: "string", Path: "Settlements*.Trace?", Cut: true, KeepsEnd: true, Max: 8192, Limit: "queue_trace_bytes_max"},
 	}},
 	{Name: "queue.snooze", Type: 213, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},

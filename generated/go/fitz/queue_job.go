@@ -146,10 +146,11 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		if err != nil {
 			reason = fmt.Sprint(err) // which survives a nil pointer
 		}
+		details := k.diagnose(err)
 		now := k.engine.clock.Now()
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.finish(j, err, reason)
+		k.finish(j, err, reason, details)
 		k.noteStall(j, now) // the handler may have resumed before the timer
 		if exits {
 			k.dispatch()
@@ -208,7 +209,7 @@ func (k *QueueConsumer) fetchBody(ctx context.Context, j *job) error {
 }
 
 // finish frees the slot of a handler that has ended, and settles its message. The lock is held.
-func (k *QueueConsumer) finish(j *job, err error, reason string) {
+func (k *QueueConsumer) finish(j *job, err error, reason string, details diagnosis) {
 	delete(k.running, j)
 	if k.observer != nil {
 		k.observer.Ended(&j.message)
@@ -242,7 +243,7 @@ func (k *QueueConsumer) finish(j *job, err error, reason string) {
 	case cancelled:
 		k.settleCancelled(j)
 	case !j.decided:
-		k.decide(j, j.failure(err, reason))
+		k.decide(j, details.addTo(j.failure(err, reason)))
 	}
 	j.imposed = false
 	j.cancel(nil)

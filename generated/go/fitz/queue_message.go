@@ -173,6 +173,7 @@ func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason
 	one.HasDelay = delay > 0 || outcome == wire.QueueOutcomeSnooze
 	one.Undecodable, one.HasUndecodable = o.Undecodable, o.Undecodable
 	if d.job != nil {
+		one = d.job.consumer.diagnose(sdk.FailureOf(ctx)).addTo(one)
 		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, one))
 	}
 	return in(op.Name, d.route, d.settleReceived(ctx, one))

@@ -47,6 +47,9 @@ type ConsumeOptions struct {
 	// StopWhenStuck stops the consumer with consumer.stuck when overdue handlers hold all its slots, so that the program
 	// can exit and be restarted. It needs Timeout. By default the consumer logs this every minute, and waits.
 	StopWhenStuck bool
+	// NoTraces sends only the message of a handler's error. By default the broker also stores the errors that it wraps,
+	// and the stack of a panic or what the error prints with %+v. QueueClient.Failures returns them to any consumer.
+	NoTraces bool
 }
 
 // complete returns the options with the defaults filled in.

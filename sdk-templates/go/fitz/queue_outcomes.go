@@ -135,8 +135,20 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 	if !s.has(wire.CapJobSteering) {
 		k.snoozeForPauses(ready)
 	}
+	dropDiagnoses(ready, s)
 	return batchOutcomes(ready, s.valueMax())
 }
+
+// dropDiagnoses removes the causes and traces that a session's broker does not know, or that fit none of its requests.
+func dropDiagnoses(outcomes []*outcome, s *session) {
+	for _, o := range outcomes {
+		if o.isDiagnosed() && (!s.has(wire.CapJobHistory) || o.requestSize()+o.size() > s.valueMax()) {
+			o.settlement = diagnosis{}.addTo(o.settlement)
+		}
+	}
+}
+
+func (o *outcome) isDiagnosed() bool { return o.settlement.HasCauses || o.settlement.HasTrace }
 
 // dropResults lets jobs complete on a broker that keeps no records, as after a failover during an upgrade, and reports
 // their lost results. The lock is held.
@@ -257,6 +269,10 @@ func (o *outcome) size() int {
 	if o.settlement.HasPause {
 		const element, carrier = 4 + 9 + 2, 4 + 4 // its index and two fields; the trailing flags and the count
 		size += element + carrier
+	}
+	if o.isDiagnosed() {
+		const element, carrier = 4 + 2*(1+4), 8 + 4 // its index, two flags and lengths; the trailing flags and the count
+		size += element + carrier + len(o.settlement.Causes) + len(o.settlement.Trace)
 	}
 	return size
 }

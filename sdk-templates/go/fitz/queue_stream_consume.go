@@ -38,6 +38,8 @@ type StreamConsumeOptions struct {
 	Reservation time.Duration
 	// Timeout is how long a handler may run, as in ConsumeOptions. The default is no limit.
 	Timeout time.Duration
+	// NoTraces sends only the message of a handler's error, as in ConsumeOptions.
+	NoTraces bool
 }
 
 // Consume handles the records of the streams that match a selector, sharing them with every client that consumes the
@@ -66,6 +68,7 @@ func (s *StreamClient) Consume(
 	handler = onlyDeclared(slices.Clone(o.Types), handler)
 	k, err := serviceOf[*QueueClient](s.engine).newConsumer(ctx, queue, handler, &ConsumeOptions{
 		Concurrency: o.Concurrency, Prefetch: o.Prefetch, Reservation: o.Reservation, Timeout: o.Timeout, Attachments: true,
+		NoTraces: o.NoTraces,
 	})
 	if err != nil {
 		return nil, err

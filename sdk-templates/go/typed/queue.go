@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 // Handler is fitz.QueueHandler with the decoded job.
@@ -79,13 +80,14 @@ func (h Handler[T]) untyped(of handle[T]) fitz.QueueHandler {
 		if of.rejectsUndecodable {
 			return reject(ctx, m, cause)
 		}
+		ctx = sdk.WithFailure(ctx, cause)
 		return errors.Join(cause, m.Retry(ctx, reasonOf(cause), &fitz.RetryOptions{Undecodable: true}))
 	}
 }
 
 // reject makes a job a dead letter. The handler returns the error, which the consumer logs without a second outcome.
 func reject(ctx context.Context, m *fitz.QueueMessage, cause *fitz.Error) error {
-	return errors.Join(cause, m.Reject(ctx, reasonOf(cause)))
+	return errors.Join(cause, m.Reject(sdk.WithFailure(ctx, cause), reasonOf(cause)))
 }
 
 func reasonOf(cause *fitz.Error) string { return string(cause.Code) + ": " + cause.Text }

@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
@@ -24,6 +25,7 @@ type workCmd struct {
 	PauseOn       []int           `name:"pause-on" placeholder:"STATUS" help:"These statuses mean that another service asks for a pause, as with a 429. The job uses no attempt, and its group, or the queue if it has none, is paused."`
 	PauseFor      time.Duration   `name:"pause-for" default:"10s" placeholder:"DURATION" help:"The length of that pause, from 1ms to 1d (default 10s)."`
 	Result        bool            `help:"Store the standard output of a command that succeeds as the job's result."`
+	NoTraces      bool            `name:"no-traces" help:"Do not store a failed command's standard error as the failure's trace. The reason still has its end."`
 	Attachments   attachmentsFlag `embed:""`
 }
 
@@ -32,7 +34,8 @@ func (*workCmd) Help() string {
 	return `The command gets the body on standard input, and FITZ_ROUTE, FITZ_MESSAGE_ID, FITZ_ATTEMPT (from 1) and FITZ_MAX_ATTEMPTS
 (0 without a limit) in its environment, as well as FITZ_GROUP, FITZ_UNIQUE (empty without one) and FITZ_PRIORITY.
 Exit status 0 completes the message. Any other causes a redelivery with exponential backoff, and the broker records the
-status and the end of standard error as the reason.
+status and the end of standard error as the reason. It also keeps up to 8 KiB (queue_trace_bytes_max) from the start and
+the end of standard error as the failure's trace, which only consumers and operators can read.
 
 Each header is a variable too, in upper case and with _ for other characters than letters and digits: fitz-offset is
 FITZ_HEADER_FITZ_OFFSET. A value with NUL is left out with a warning. So are names that collide, except one in lower case with
@@ -98,7 +101,7 @@ func (c *workCmd) consume(w *worker) error {
 	w.tailBytes = reasonTailBytes
 	handle := func(ctx context.Context, m *fitz.QueueMessage) error { return c.handle(ctx, w, m) }
 	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, handle, &fitz.ConsumeOptions{
-		Concurrency: c.Concurrency, Attachments: c.Attachments.Taken,
+		Concurrency: c.Concurrency, Attachments: c.Attachments.Taken, NoTraces: c.NoTraces,
 		CompleteOnReturn: true, // a cancelled command is killed, so exit status 0 proves that it had finished
 	})
 	if err != nil {
@@ -161,7 +164,7 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	if !failed.cancelled && slices.Contains(c.RejectOn, failed.status) {
 		object["rejected"] = true
 		w.log.result(fmt.Sprintf("%s: message %d is rejected", m.Route, m.ID), "", failed, object)
-		return m.Reject(ctx, failed.reason())
+		return m.Reject(sdk.WithFailure(ctx, jobError{failed}), failed.reason())
 	}
 	if !failed.cancelled && slices.Contains(c.PauseOn, failed.status) {
 		object["pause_ms"] = c.PauseFor.Milliseconds()
@@ -170,9 +173,9 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	}
 	w.log.result(what, "", failed, object)
 	if !failed.cancelled && slices.Contains(c.UndecodableOn, failed.status) {
-		return m.Retry(ctx, failed.reason(), &fitz.RetryOptions{Undecodable: true})
+		return m.Retry(sdk.WithFailure(ctx, jobError{failed}), failed.reason(), &fitz.RetryOptions{Undecodable: true})
 	}
-	return errors.New(failed.reason())
+	return jobError{failed}
 }
 
 // setResult makes a command's output the result of its message. It only reports what goes wrong,

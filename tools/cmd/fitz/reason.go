@@ -1,11 +1,14 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // commandError is the failure of a worker's command.
@@ -14,6 +17,7 @@ type commandError struct {
 	status    int
 	cancelled bool
 	stderr    string // the end of its standard error, if the worker records that
+	trace     string // the start and the end of it, likewise
 }
 
 func (e *commandError) Error() string { return e.text }
@@ -26,14 +30,30 @@ func (e *commandError) reason() string {
 	return e.text + ": " + e.stderr
 }
 
-// stderrTail forwards a command's standard error and remembers its last bytes. A nil one records nothing.
+// jobError is a command's failure as a consumer reports it: the message is the reason, and %+v is the trace.
+type jobError struct{ failed *commandError }
+
+func (e jobError) Error() string { return e.failed.reason() }
+
+// Format implements fmt.Formatter.
+func (e jobError) Format(s fmt.State, _ rune) {
+	if s.Flag('+') {
+		fmt.Fprint(s, e.failed.trace)
+	} else {
+		fmt.Fprint(s, e.Error())
+	}
+}
+
+// stderrTail forwards a command's standard error and remembers its first and last bytes. A nil one records nothing.
 type stderrTail struct {
 	to    io.Writer
 	limit int
 	ended chan struct{}
 
-	mu   sync.Mutex
-	last []byte
+	mu    sync.Mutex
+	first []byte // as much as a trace holds
+	last  []byte // likewise
+	total int64
 }
 
 // tailStderr returns a tail of at most limit bytes, and the pipe for the command. The caller closes the pipe.
@@ -54,18 +74,19 @@ func tailStderr(to io.Writer, limit int) (*stderrTail, *os.File, error) {
 // Write implements io.Writer.
 func (t *stderrTail) Write(data []byte) (int, error) {
 	t.mu.Lock()
-	t.last = append(t.last, data...)
-	t.last = t.last[max(len(t.last)-t.limit, 0):]
+	t.first = append(t.first, data[:min(len(data), bounds.QueueTraceBytesMax-len(t.first))]...)
+	t.last = lastBytes(append(t.last, data...), bounds.QueueTraceBytesMax)
+	t.total += int64(len(data))
 	t.mu.Unlock()
 	_, _ = t.to.Write(data) // a command must not fail because nobody reads its messages
 	return len(data), nil
 }
 
-// text returns the tail after the command has ended. A background process may hold the pipe open, so it waits for the
-// end of the output only briefly.
-func (t *stderrTail) text() string {
+// texts returns the tail and the trace after the command has ended. A background process may hold the pipe open, so it
+// waits for the end of the output only briefly.
+func (t *stderrTail) texts() (tail, trace string) {
 	if t == nil {
-		return ""
+		return "", ""
 	}
 	select {
 	case <-t.ended:
@@ -73,5 +94,14 @@ func (t *stderrTail) text() string {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return strings.TrimSpace(strings.ToValidUTF8(string(t.last), "?"))
+	trace = string(t.first)
+	if rest := t.total - int64(len(t.first)); rest > int64(len(t.last)) {
+		trace += "\n...\n" + string(t.last) // the SDK cuts more of the middle
+	} else {
+		trace += string(lastBytes(t.last, int(rest)))
+	}
+	tail = string(lastBytes(t.last, t.limit))
+	return strings.TrimSpace(strings.ToValidUTF8(tail, "?")), strings.TrimSpace(trace)
 }
+
+func lastBytes(data []byte, n int) []byte { return data[max(len(data)-n, 0):] }

@@ -139,14 +139,15 @@ func (w *worker) runWith(ctx context.Context, body []byte, files []*os.File, pas
 		kill()
 	}
 	code := j.Wait().ExitCode()
-	cancelled, last := ctx.Err() != nil, tail.text()
+	cancelled := ctx.Err() != nil
+	last, trace := tail.texts()
 	switch {
 	case err == nil && code == exitOK && !cutShort.Load():
 		return nil
 	case cancelled:
-		return &commandError{text: "cancelled", cancelled: true, stderr: last}
+		return &commandError{text: "cancelled", cancelled: true, stderr: last, trace: trace}
 	case err == nil:
-		return &commandError{text: fmt.Sprint("exit status ", code), status: code, stderr: last}
+		return &commandError{text: fmt.Sprint("exit status ", code), status: code, stderr: last, trace: trace}
 	}
 	return err
 }

@@ -54,6 +54,21 @@ func CutText(text string, most int) string {
 	return text[:end]
 }
 
+// CutMiddle returns text if it has at most most bytes, and otherwise its start and its end in whole characters, with a
+// line "..." between them (Q-203).
+func CutMiddle(text string, most int) string {
+	const gap = "\n...\n"
+	if len(text) <= most || most < len(gap) {
+		return CutText(text, most)
+	}
+	start := CutText(text, (most-len(gap))/2)
+	end := len(text) - (most - len(gap) - len(start))
+	for end < len(text) && !utf8.RuneStart(text[end]) {
+		end++
+	}
+	return start + gap + text[end:]
+}
+
 // Alias returns b as a string that shares its memory: it is valid only as long as b is not written to. Use it to look at a received
 // text and clone what is kept (D-8).
 func Alias(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
