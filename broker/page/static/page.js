@@ -1293,6 +1293,41 @@ var parked = /* @__PURE__ */ message(247, writeParked, readParked);
 var tokenNeeded = /* @__PURE__ */ message(248, writeTokenNeeded, readTokenNeeded, true);
 var newToken = /* @__PURE__ */ message(249, writeNewToken, readNewToken);
 
+// ../../generated/typescript/src/base/thrown.ts
+var [depthMax, fieldsMax] = [2, 20];
+function fieldOf(thrown, name) {
+  try {
+    return thrown?.[name];
+  } catch {
+    return void 0;
+  }
+}
+function readable(thrown) {
+  if (typeof thrown !== "object" || thrown === null) return String(thrown);
+  if (Object.prototype.toString.call(thrown) === "[object Error]") return String(thrown);
+  const message2 = fieldOf(thrown, "message");
+  if (typeof message2 === "string" && message2 !== "") return message2;
+  const bare = typeof thrown.toString !== "function" && Object.keys(thrown).length > 0;
+  const text = bare ? void 0 : String(thrown);
+  return text === void 0 || /\[object \w+\]/.test(text) ? outline(thrown, depthMax) : text;
+}
+function outline(value, depth) {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "function") return "function";
+  if (typeof value !== "object" || value === null) return String(value);
+  const list = Array.isArray(value);
+  const keys3 = Object.keys(value);
+  const fields = keys3.slice(0, depth > 0 ? fieldsMax : 0).map((key2) => (list ? "" : `${key2}: `) + outline(fieldOf(value, key2), depth - 1));
+  if (fields.length < keys3.length) fields.push("...");
+  if (list) return `[${fields.join(", ")}]`;
+  const name = classOf(value);
+  return `${name === "Object" ? "" : `${name} `}{${fields.join(", ")}}`;
+}
+function classOf(value) {
+  const name = fieldOf(fieldOf(value, "constructor"), "name");
+  return typeof name === "string" && name !== "" ? name : "Object";
+}
+
 // ../../generated/typescript/src/base/failures.ts
 function failure(code, text, cause, outcome2) {
   const { type: Type, ...meaning2 } = conditions[code];
@@ -1383,7 +1418,7 @@ function hide(problem, token) {
   return text.replace(tokenForm, "...");
 }
 function textOf(problem) {
-  if (!(problem instanceof Error)) return String(problem);
+  if (!(problem instanceof Error)) return readable(problem);
   const code = problem.code;
   return problem.message || code || problem.name;
 }
@@ -7816,7 +7851,7 @@ var Table = class {
     this.#timer ??= setTimeout(() => this.#paintNext(), paintEveryMs);
   }
   #header(column3) {
-    const header = element("div", { role: "columnheader", class: classOf(column3) });
+    const header = element("div", { role: "columnheader", class: classOf2(column3) });
     if (column3.compare === void 0) {
       header.append(column3.title);
       return header;
@@ -7946,7 +7981,7 @@ var Table = class {
     this.#arrived.clear();
   }
   #newRow(item) {
-    const cells = this.#options.columns.map((column3) => element("div", { role: "gridcell", class: classOf(column3) }));
+    const cells = this.#options.columns.map((column3) => element("div", { role: "gridcell", class: classOf2(column3) }));
     const row = { element: element("div", { role: "row", id: `row-${++rowIds}` }, ...cells), values: [], item };
     row.element.classList.toggle("arrived", this.#arrived.has(item.key));
     this.#rows.set(item.key, row);
@@ -7965,7 +8000,7 @@ var Table = class {
     setAttribute(row, "aria-rowindex", item.key === this.#active?.key ? String(this.#place(item) + 2) : void 0);
   }
 };
-function classOf({ name, numeric, minor, lead }) {
+function classOf2({ name, numeric, minor, lead }) {
   return [name, numeric && "numeric", minor && "minor", lead && "lead"].filter(Boolean).join(" ");
 }
 function layOut(table2, columns4) {

@@ -32,6 +32,7 @@ CELERY_OPTIONS: dict[str, object] = {
     "reservation": 8,
     "lowest_priority_first": True,
     "global_keyprefix": "test/",
+    "traces": False,
 }
 CELERY_MESSAGE = (
     b'{"body": "W10=", "content-encoding": "utf-8", "content-type": "application/json",'
@@ -79,6 +80,7 @@ def celery_settings() -> Lines:
     def meaning(url: str, options: dict[str, object]) -> dict[str, object]:
         settings = read(url, options)
         own = {name: getattr(settings, name) for name in ("reservation", "outage_timeout", "lowest_priority_first")}
+        own["traces"] = getattr(settings, "traces", True)  # earlier releases lack it
         passed = {name: getattr(value, "__name__", value) for name, value in settings.endpoint.options}
         return {"url": settings.endpoint.url, "route": settings.route("queue", "queues", "a/b *"), **own, **passed}
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from celery import Celery, signals
+from celery.exceptions import Reject
 from celery.platforms import set_pdeathsig
 
 import fitzwire.celery
@@ -55,6 +56,14 @@ def echo(value: Any) -> Any:
 @app.task(name="fail")
 def fail(*_: object) -> None:
     raise KeyError("no such order")
+
+
+@app.task(name="refuse")
+def refuse() -> None:
+    try:
+        raise ConnectionRefusedError("db:5432")
+    except OSError as error:
+        raise Reject("no database", requeue=False) from error
 
 
 @app.task(name="note")

@@ -60,6 +60,22 @@ def test_failures_reach_the_caller(shared: Rig) -> None:
     assert shared.event() == "limited"
 
 
+@pytest.mark.parametrize(("pool", "traces"), [("prefork", True), ("threads", True), ("prefork", False)])
+def test_a_rejected_task_keeps_its_causes_and_trace(broker: dict[str, str], pool: str, traces: bool) -> None:
+    settings = {"task_acks_on_failure_or_timeout": False, "broker_transport_options": {"traces": traces}}
+    with rig_on(f"fitz://{broker['tcp']}", **settings) as rig:
+        rig.task("refuse").delay()
+        rig.task("fail").delay()
+        rig.fitz.queue.send(rig.route(), "{}")
+        jobs = [one.id for one in rig.fitz.queue.peek(rig.route())]
+        rig.worker(f"--pool={pool}", "--concurrency=1")
+        assert [rig.fitz.queue.wait(rig.route(), job, WAIT).state for job in jobs] == ["dead"] * 3
+        refused, failed, malformed = (rig.fitz.queue.failures(rig.route(), job)[0] for job in jobs)
+    assert refused.reason == "rejected by its Celery consumer"
+    assert refused.causes == ("ConnectionRefusedError: db:5432" if traces else "")
+    assert ["in refuse" in refused.trace, "in fail" in failed.trace, "KeyError" in malformed.trace] == [traces] * 3
+
+
 def test_an_expired_task_is_revoked_and_leaves_no_dead_letter(shared: Rig) -> None:
     with pytest.raises(TaskRevokedError, match="expired"):
         shared.task("add", 1, 1).apply_async(countdown=3600, expires=0.05).get(WAIT)

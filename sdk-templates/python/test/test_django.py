@@ -168,6 +168,7 @@ def test_only_tasks_are_run(tasks: Any, client: fitzwire.sync.Client, queue: str
             client.kv.put(default_task_backend.states.route, key, json.dumps({"call": call}))
             id = client.queue.send(jobs.route, json.dumps(call))
             assert jobs.wait(id, 30).state == "dead"
+            assert "InvalidTask" in client.queue.failures(jobs.route, id)[0].trace
             result = default_task_backend.get_result(f"{key}-{id}")
             assert (result.status, result.attempts) == ("FAILED", 0) and reason in result.errors[0].traceback
     assert "this" not in sys.modules

@@ -109,6 +109,7 @@ export class QueueClient extends QueueMethods {
         'attachments',
         'completeOnReturn',
         'stopWhenStuck',
+        'traces',
         'signal',
       ],
       this.#engine,

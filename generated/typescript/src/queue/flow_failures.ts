@@ -4,7 +4,7 @@
 
 import { flowStoredFailureMessage } from '../gen/defaults.js';
 import type { QueueStepFailure } from '../gen/queue.js';
-import { originOf } from './causes.js';
+import { originOf, withCause } from './causes.js';
 import { StepFailed } from './flow_errors.js';
 import type { FlowStore } from './flow_store.js';
 import type { QueueMessage } from './message.js';
@@ -27,7 +27,7 @@ export class FlowFailures {
   /** The latest failed try of each step whose call has no result yet. */
   readonly unseen: Map<string, NewFailure> = new Map();
   readonly #store: FlowStore;
-  readonly #returned: StepFailed[] = [];
+  readonly #returned: Map<StepFailed, unknown> = new Map(); // with what the function threw in this run
   readonly #unstored: Map<StepFailed, Unstored> = new Map();
   #previous: string | undefined;
   #latest: Promise<void> = Promise.resolve(); // of the calls of `store`; the flow ends if it rejects
@@ -51,7 +51,7 @@ export class FlowFailures {
     const error = new StepFailed(step, failure);
     if (fresh !== undefined) this.#unstored.set(error, { ...fresh, follows: this.#previous });
     this.unseen.delete(step);
-    this.#returned.push(error);
+    this.#returned.set(error, fresh?.cause);
     this.#previous = step;
     return error;
   }
@@ -78,15 +78,11 @@ export class FlowFailures {
 
   /** Decides what becomes of the job if an error that leaves the flow also escapes the handler. */
   escape(error: unknown, message: QueueMessage): void {
-    const failed = originOf(error, this.#returned);
+    const failed = originOf(error, [...this.#returned.keys()]);
     if (failed === undefined) return;
     const unstored = this.#unstored.get(failed);
-    if (unstored === undefined) return message.markFatal(failed, flowStoredFailureMessage);
+    if (unstored === undefined) return message.markFatal(failed, flowStoredFailureMessage, this.#returned.get(failed));
     if (unstored.final) message.markFatal(failed);
     withCause(failed, unstored.cause);
   }
-}
-
-function withCause(error: StepFailed, cause: unknown): StepFailed {
-  return Object.defineProperty(error, 'cause', { value: cause, configurable: true, writable: true });
 }

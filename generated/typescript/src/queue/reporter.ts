@@ -4,6 +4,7 @@
 
 import { printable, quote } from '../base/logging.js';
 import { type FitzEvent, replacesLog } from '../base/telemetry.js';
+import { fieldOf, readable } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
 import { queueLogIntervalMs } from '../gen/defaults.js';
 import type { QueueMessage } from './message.js';
@@ -82,10 +83,10 @@ export function reportHandler(engine: Engine, { route, id, attempt }: QueueMessa
   engine.event({ name: 'fitz.queue.handler_failed', route, error });
   if (replacesLog(engine.hooks)) return;
   const lines = [`fitz: queue handler failed: route=${quote(route)} id=${id} attempt=${attempt} ${describe(error)}`];
-  let cause = error;
-  for (let depth = 1; depth < causesMax && cause instanceof Error && cause.cause !== undefined; depth++) {
-    cause = cause.cause;
+  let cause = fieldOf(error, 'cause');
+  for (let depth = 1; depth < causesMax && cause !== undefined; depth++) {
     lines.push(`  caused by ${describe(cause)}`);
+    cause = fieldOf(cause, 'cause');
   }
   console.error(lines.join('\n'));
 }
@@ -93,8 +94,8 @@ export function reportHandler(engine: Engine, { route, id, attempt }: QueueMessa
 /** Returns the text of whatever a handler threw: an error's message, after its name if that says more than "Error". */
 export function reasonOf(error: unknown): string {
   try {
-    if (!(error instanceof Error)) return String(error);
-    return error.name === 'Error' && error.message ? String(error.message) : String(error);
+    if (!(error instanceof Error)) return readable(error);
+    return error.name === 'Error' && error.message ? readable(error.message) : String(error);
   } catch {
     return 'the handler threw a value that cannot be converted to a string';
   }
@@ -107,9 +108,10 @@ function describe(error: unknown): string {
 }
 
 /** Returns the lines of a stack without the message that V8 puts in front of them. */
-function framesOf({ stack, message }: Error): string[] {
+function framesOf(error: Error): string[] {
+  const [stack, message] = [fieldOf(error, 'stack'), fieldOf(error, 'message')];
   if (typeof stack !== 'string') return [];
   const head = typeof message === 'string' ? stack.indexOf(`${message}\n`) : -1;
-  const frames = head < 0 ? stack : stack.slice(head + message.length);
+  const frames = head < 0 ? stack : stack.slice(head + (message as string).length);
   return frames.split('\n').filter((line) => line.trim() !== '');
 }

@@ -31,6 +31,8 @@ export interface StreamConsumeOptions extends StreamCreateConsumerOptions {
   readonly prefetch?: number | undefined;
   /** The time limit of a handler, in whole milliseconds. The default, which zero also selects, is no limit. */
   readonly timeoutMs?: number | undefined;
+  /** Sends the causes and the stack trace of a handler's error, as in a queue's `consume`. The default is true. */
+  readonly traces?: boolean | undefined;
 }
 
 /** Returns a handler that leaves jobs of other types to a replica that declares them (S-101). */
@@ -75,13 +77,14 @@ export async function consume(
       'reservationMs',
       'prefetch',
       'timeoutMs',
+      'traces',
       'signal',
     ],
     engine,
   );
   const { order, start, since, types, exceptTypes, typePrefix, window } = options;
-  const { concurrency, reservationMs, prefetch, timeoutMs, signal } = options;
-  const settings = { concurrency, reservationMs, prefetch, timeoutMs, attachments: true };
+  const { concurrency, reservationMs, prefetch, timeoutMs, traces, signal } = options;
+  const settings = { concurrency, reservationMs, prefetch, timeoutMs, traces, attachments: true };
   const begin = checked('queue.receive', queue, () =>
     prepareConsumer(engine, encodeRoute(parseRoute, queueRoutes, queue), onlyDeclared(types, handler), settings),
   );

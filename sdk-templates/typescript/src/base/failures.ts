@@ -13,6 +13,7 @@ import { codedStatus, type Refusal } from '../gen/session.js';
 import { cutText, Writer } from './codec.js';
 import { type ErrorDetails, FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
 import type { Named, OneWay } from './operation.js';
+import { readable } from './thrown.js';
 
 /** Conditions that the SDK finds by itself. */
 export type Condition = keyof typeof conditions;
@@ -165,7 +166,7 @@ export function hide(problem: unknown, token: string): string {
 }
 
 export function textOf(problem: unknown): string {
-  if (!(problem instanceof Error)) return String(problem);
+  if (!(problem instanceof Error)) return readable(problem);
   const code = (problem as NodeJS.ErrnoException).code; // all that some errors of the network have
   return problem.message || code || problem.name;
 }

@@ -1,12 +1,14 @@
 // Finds an error that a handler or a step's function has wrapped.
 
+import { fieldOf } from '../base/thrown.js';
 import { reasonOf } from './reporter.js';
 
 /** Returns an error and all that it wraps, the outermost first. */
 export function chainOf(error: unknown): unknown[] {
   const chain = new Set([error]); // it can be a cycle
   for (const one of chain) {
-    if (one instanceof Error && one.cause !== undefined) chain.add(one.cause);
+    const cause = one instanceof Error ? fieldOf(one, 'cause') : undefined;
+    if (cause !== undefined) chain.add(cause);
     if (one instanceof AggregateError && Array.isArray(one.errors)) for (const part of one.errors) chain.add(part);
   }
   return [...chain];
@@ -20,4 +22,9 @@ export function originOf<E extends Error>(error: unknown, candidates: readonly E
     if (origin !== undefined) return origin;
   }
   return undefined;
+}
+
+/** Sets the cause of an error, and returns the error. */
+export function withCause<E extends Error>(error: E, cause: unknown): E {
+  return Object.defineProperty(error, 'cause', { value: cause, configurable: true, writable: true });
 }

@@ -107,6 +107,7 @@ export class QueueClient extends QueueMethods {
         'attachments',
         'completeOnReturn',
         'stopWhenStuck',
+        'traces',
         'signal',
       ],
       this.#engine,

@@ -37,6 +37,11 @@ export interface ConsumeOptions extends CallOptions {
    * process can exit and be restarted. By default that is logged once a minute.
    */
   readonly stopWhenStuck?: boolean | undefined;
+  /**
+   * Sends the causes and the stack trace of a handler's error to the broker, where consumers and operators can read
+   * them with `failures`. The default is true. With false, a failure has only its reason.
+   */
+  readonly traces?: boolean | undefined;
 }
 
 /** Throws unless calling a handler would run it. */
@@ -70,6 +75,7 @@ export function prepareConsumer(
     attachments: Boolean(options.attachments),
     completeOnReturn: Boolean(options.completeOnReturn),
     stopWhenStuck: Boolean(options.stopWhenStuck),
+    traces: Boolean(options.traces ?? consumeDefaults.traces),
   };
   return (signal) => new QueueConsumer(engine, selector, handler, settings).start(signal);
 }

@@ -25,6 +25,7 @@ export interface Settings {
   readonly attachments: boolean;
   readonly completeOnReturn: boolean;
   readonly stopWhenStuck: boolean;
+  readonly traces: boolean;
 }
 
 export const consumeDefaults: Settings = {
@@ -35,6 +36,7 @@ export const consumeDefaults: Settings = {
   attachments: false,
   completeOnReturn: false,
   stopWhenStuck: false,
+  traces: true,
 };
 
 /** A TAKE in flight. */
@@ -70,13 +72,13 @@ export class QueueConsumer implements AsyncDisposable {
 
   /** @internal */
   constructor(engine: Engine, selector: string, handler: QueueHandler, settings: Settings) {
-    const { concurrency, reservationMs, prefetch, timeoutMs, completeOnReturn } = settings;
+    const { concurrency, reservationMs, prefetch, timeoutMs, completeOnReturn, traces } = settings;
     const advance = (): void => this.#advance();
     const reporter = new Reporter(engine);
     const reservation = new ReservationTime(reservationMs, reporter);
     const outcomes = new Outcomes(engine, reporter, () => this.#changed());
     const alarm = new Alarm(engine.clock, () => this.#ring());
-    const terms = { handler, signalled: seesSignal(handler), completeOnReturn, reservation, timeoutMs };
+    const terms = { handler, signalled: seesSignal(handler), completeOnReturn, reservation, timeoutMs, traces };
     const paused = (route: string, group: string): void => this.#slots.releasePaused(route, group);
     const shop = { engine, ...terms, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
     this.#engine = engine;

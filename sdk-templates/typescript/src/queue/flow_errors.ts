@@ -17,7 +17,8 @@ export class FinalError extends Error {
 
 /**
  * How a flow's `step` fails after its last try. It has only what the broker stores, so that every run of the handler
- * sees the same. The function's own error becomes its `cause` only when it leaves the flow without being stored.
+ * sees the same. The function's own error becomes its `cause` when it leaves the flow without being stored, or
+ * else when it leaves the handler.
  */
 export class StepFailed extends Error {
   override name = 'StepFailed';

@@ -6,7 +6,7 @@ import { handleTraced } from '../durable/propagation.js';
 import { queueKeepAfterMs, queueStepPauseMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import type { Alarm } from './alarm.js';
-import { originOf } from './causes.js';
+import { originOf, withCause } from './causes.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
@@ -19,6 +19,7 @@ import {
   unfetchedSettlement,
   unstartedRelease,
   withAdvice,
+  withDiagnosis,
 } from './settle.js';
 import type { StepWarning } from './step_history.js';
 
@@ -46,6 +47,7 @@ export interface Workshop {
   /** Whether the handler can see its second argument. */
   readonly signalled: boolean;
   readonly completeOnReturn: boolean;
+  readonly traces: boolean;
   readonly reservation: ReservationTime;
   /** Zero means no limit. */
   readonly timeoutMs: number;
@@ -102,6 +104,7 @@ export class Job implements Handling {
   #cancellation: AbortController | undefined; // made on first use
   #begun = false; // the handler was called, or its large body was asked for
   #fetching = false; // the handler has not been called, because its large body is still missing
+  #blamed: unknown; // the error that its retry or rejection describes
   #settledBy: 'handler' | 'consumer' | undefined;
   #commit: Promise<unknown> | undefined; // in flight; it never rejects
 
@@ -172,12 +175,13 @@ export class Job implements Handling {
     // A step that pauses or snoozes its job ends the flow, which is no failure.
     if (this.#settledBy === 'handler' && error === this.#flowEnd?.cause && codeOf(error) === 'handle.stale') return;
     if (this.#fetching) this.#failFetch(error);
-    else if (this.#state === 'running') this.#fail(error, reasonOf(error));
-    else if (this.#state === 'timed out') this.#failByTimeout();
+    else if (this.#state === 'running') this.#fail(error, reasonOf(error), error);
+    else if (this.#state === 'timed out') this.#failByTimeout(error);
     else if (this.#state === 'cancelled' && this.#settledBy !== 'handler') this.#interrupted(error, false);
   }
 
   #reject(error: Error): void {
+    this.blame(error);
     if (this.#settledBy === undefined) this.#send(QueueOutcome.reject, error.message);
     reportHandler(this.#shop.engine, this.message, error);
   }
@@ -206,8 +210,18 @@ export class Job implements Handling {
     }
     const late = "the body was not fetched within the consumer's timeout";
     const error = this.#state === 'running' ? cause : failure('request.timeout', late);
+    this.blame(error);
     this.#deliver(unfetchedSettlement(message.delivery, error));
     this.reportFailure(error);
+  }
+
+  blame(error: unknown): void {
+    if (this.#shop.traces) this.#blamed = error;
+  }
+
+  #explained(settlement: Settlement): Settlement {
+    const error = this.#blamed;
+    return error === undefined ? settlement : withDiagnosis(this.#session, this.message.route, settlement, error);
   }
 
   reportFailure(error: unknown): void {
@@ -332,7 +346,7 @@ export class Job implements Handling {
     if (this.#settledBy !== undefined) this.#shop.outcomes.flush();
     this.#settleByHandler();
     const { route, group } = this.message;
-    const answered = this.#shop.outcomes.settle(this.#session, route, settlement);
+    const answered = this.#shop.outcomes.settle(this.#session, route, this.#explained(settlement));
     if (settlement.pause !== undefined) this.#shop.paused(route, settlement.pauseQueue ? '' : group);
     await answered;
   }
@@ -462,19 +476,24 @@ export class Job implements Handling {
     return new DOMException(`handler timed out after ${this.#shop.timeoutMs} ms`, 'TimeoutError');
   }
 
-  #failByTimeout(): void {
+  /** `thrown` is what the handler has thrown after its timeout. Its stack may show where the handler was waiting. */
+  #failByTimeout(thrown?: unknown): void {
     if (this.#suspended) return;
     const error = this.#timeout();
     if (this.#fetching) this.#failFetch(error);
-    else this.#fail(error, error.message);
+    else if (thrown === undefined || thrown === this.#life?.signal.reason) this.#fail(error, error.message, undefined);
+    else this.#fail(error, error.message, withCause(this.#timeout(), thrown));
   }
 
   /** Retries the message, unless that would repeat the work and meet the same error (Q-75, Q-172). */
-  #fail(error: unknown, reason: string): void {
+  #fail(error: unknown, reason: string, blamed: unknown): void {
     const { fatal } = this.message;
     if (this.#settledBy === undefined) {
-      if (fatal && originOf(error, [fatal.error])) this.#send(QueueOutcome.reject, withAdvice(reason, fatal.advice));
-      else this.#send(QueueOutcome.retry, reason);
+      this.blame(blamed);
+      if (fatal && originOf(error, [fatal.error])) {
+        if (fatal.cause !== undefined) withCause(fatal.error, fatal.cause);
+        this.#send(QueueOutcome.reject, withAdvice(reason, fatal.advice));
+      } else this.#send(QueueOutcome.retry, reason);
     }
     reportHandler(this.#shop.engine, this.message, error);
   }
@@ -487,6 +506,6 @@ export class Job implements Handling {
   #deliver(settlement: Settlement): void {
     this.#settledBy = 'consumer';
     this.#renewal.stop();
-    this.#shop.outcomes.add(this.#session, this.message.route, settlement);
+    this.#shop.outcomes.add(this.#session, this.message.route, this.#explained(settlement));
   }
 }

@@ -88,6 +88,8 @@ export interface Handling extends StepSupervisor {
   commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T>;
   /** Throws `handle.stale` if the delivery can no longer get a completion, or with false any other outcome. */
   checkUnsettled(completes: boolean): void;
+  /** Lets the retry or rejection that follows carry an error's causes and stack trace (Q-203). */
+  blame(error: unknown): void;
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
@@ -113,6 +115,8 @@ export interface Fatal {
   readonly error: Error;
   /** A sentence that is appended to the dead letter's reason. */
   readonly advice?: string | undefined;
+  /** It becomes the error's cause only once the handler has ended, because a later run could not see the same. */
+  readonly cause?: unknown;
 }
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
@@ -201,8 +205,13 @@ export class QueueMessage {
   }
 
   /** Makes the job a dead letter if this error escapes its handler. @internal */
-  markFatal(error: Error, advice?: string): void {
-    this.#fatal = { error, advice };
+  markFatal(error: Error, advice?: string, cause?: unknown): void {
+    this.#fatal = { error, advice, cause };
+  }
+
+  /** Lets a handler's next `retry` or `reject` carry an error's causes and stack trace. @internal */
+  blame(error: unknown): void {
+    this.#handling?.blame(error);
   }
 
   /** Resolves when the calls of `wait` and `sleep` so far have ended. @internal */

@@ -3,6 +3,7 @@
 import { cutText, textBytes } from '../base/codec.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, invalid } from '../base/failures.js';
+import { readable } from '../base/thrown.js';
 import type { Session } from '../core/session.js';
 import {
   queueBatchMax,
@@ -20,6 +21,7 @@ import {
   queueSettle,
 } from '../gen/queue.js';
 import { Capability } from '../gen/session.js';
+import { diagnose } from './diagnosis.js';
 
 /** The most that a settlement takes besides the text of its reason. */
 const settlementBytes = 39;
@@ -36,6 +38,9 @@ const markBytes = 13;
 /** The most that a pause takes, including the head of the list of pauses. */
 const pauseBytes = 23;
 
+/** The most that causes and a trace take besides their texts, including the head of their list. */
+const diagnosisBytes = 23;
+
 /** The most that a transport message with a SETTLE takes besides its route and settlements. */
 const envelopeBytes = 32;
 
@@ -51,8 +56,14 @@ export function settlementOf(
   reason = '',
   delay: bigint | undefined = undefined,
 ): QueueSettlement {
-  const text = reason === '' ? undefined : cutText(String(reason).toWellFormed(), queueReasonBytesMax);
+  const text = reason === '' ? undefined : cutText(readable(reason).toWellFormed(), queueReasonBytesMax);
   return { messageId, token, sentAt, outcome, delay, reason: text };
+}
+
+/** Adds an error's causes and stack trace to a retry or a rejection, as far as it then still fits a SETTLE. */
+export function withDiagnosis(session: Session, route: string, settlement: Settlement, error: unknown): Settlement {
+  if (settlement.outcome !== QueueOutcome.retry && settlement.outcome !== QueueOutcome.reject) return settlement;
+  return { ...settlement, ...diagnose(error, roomOf(session, route) - sizeOf(settlement) - diagnosisBytes) };
 }
 
 /** Checks a delay, and rounds it up to milliseconds. */
@@ -100,10 +111,11 @@ function roomOf(session: Session, route: string): number {
 }
 
 /** Returns the most that a settlement takes in a SETTLE. */
-function sizeOf({ reason, unconfirmed, result, unstarted, undecodable, pause }: Settlement): number {
+function sizeOf({ reason, unconfirmed, result, unstarted, undecodable, pause, causes, trace }: Settlement): number {
   const optional = (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
   const mark = (unstarted || undecodable ? markBytes : 0) + (pause === undefined ? 0 : pauseBytes);
-  return settlementBytes + optional + mark + (result === undefined ? 0 : resultBytes + result.length);
+  const diagnosis = causes || trace ? diagnosisBytes + textBytes(causes ?? '') + textBytes(trace ?? '') : 0;
+  return settlementBytes + optional + mark + diagnosis + (result === undefined ? 0 : resultBytes + result.length);
 }
 
 /** Splits the settlements of one queue into requests that fit. */
@@ -146,11 +158,13 @@ export function sendSettle(
 export function knownTo(session: Session, settlements: readonly QueueSettlement[]): readonly QueueSettlement[] {
   const [results, marks] = [session.offers(Capability.jobControl), session.offers(Capability.jobEndings)];
   const known = session.offers(Capability.jobSteering) ? settlements : settlements.map(snoozeForPause);
-  if (results && marks) return known;
-  return known.map(({ result, unstarted, undecodable, ...plain }) => ({
+  const history = session.offers(Capability.jobHistory);
+  if (results && marks && history) return known;
+  return known.map(({ result, unstarted, undecodable, causes, trace, ...plain }) => ({
     ...plain,
     ...(results && { result }),
     ...(marks && { unstarted, undecodable }),
+    ...(history && { causes, trace }),
   }));
 }
 

@@ -38,6 +38,7 @@ export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<
       value = await jobs.decode(message.body, { operation, route: message.route });
     } catch (error) {
       if (rejectUndecodable) return await deadLetter(message, error);
+      message.blame(error);
       await message.retry(reasonOf(error), { undecodable: true });
       throw error; // so that the consumer logs it
     }
@@ -86,6 +87,7 @@ function hasOutcome(message: QueueMessage): boolean {
 
 /** Rejects a job that no retry can repair. The error is thrown on, so that the consumer logs it. */
 async function deadLetter(message: QueueMessage, error: unknown): Promise<never> {
+  message.blame(error);
   await message.reject(reasonOf(error));
   throw error;
 }

@@ -24,6 +24,7 @@ from .._core.session import Session
 from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
 from .._gen.names import EventName
 from .._gen.queue import QueueOutcome, QueueSettlement
+from .diagnosis import diagnose
 from .message import QueueMessage, Reserved, delay_ms
 from .outcomes import Outcome
 from .renewal import Renewal
@@ -129,6 +130,10 @@ class Job:
     @property
     def cancelled(self) -> bool:
         return self._cancelled
+
+    @property
+    def traces(self) -> bool:
+        return self._consumer.terms.traces
 
     @property
     def suspended(self) -> bool:
@@ -287,6 +292,7 @@ class Job:
             if message.rejected:
                 self._report(message.interruption)
                 if message.outcome is None:
+                    self._explain(message.interruption)
                     self._deliver(message.settlement(QueueOutcome.REJECT, message.interruption.text))
                 return
             self.report_failure(message.interruption.__cause__ or message.interruption)
@@ -356,6 +362,8 @@ class Job:
         if message.scope is not None and message.scope.life.follows_from_outcome(error):
             return
         if self._timed_out:
+            if error is not None:
+                self._explain(self._timeout_error(error))
             self._report_timeout(error)
         elif error is not None and not self._cancelled:
             reason = describe(error)
@@ -363,6 +371,8 @@ class Job:
                 outcome = QueueOutcome.REJECT
             elif message.scope is not None:
                 outcome, reason = message.scope.failures.outcome_of(error) or (outcome, reason)
+                message.scope.failures.attach_originals(error, stored=True)
+            self._explain(error)
             self._report(error)
         elif self._started and not self._chose:
             self._report_interruption()
@@ -370,6 +380,11 @@ class Job:
             self._deliver(message.unstarted_release())
         elif message.outcome is None:
             self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else outcome, reason))
+
+    def _explain(self, error: BaseException) -> None:
+        """Lets the retry or rejection that follows carry an error's causes and stack trace (Q-203)."""
+        if self.traces and self._message.outcome is None:
+            self._message.diagnosis = diagnose(error)
 
     def report_failure(self, error: BaseException) -> None:
         """Reports a failed request that does not fail the handler."""
@@ -392,6 +407,7 @@ class Job:
         elif self._cancelled:
             error = None
         if error is not None:
+            self._explain(error)
             self.report_failure(error)
         failed = error is not None or self._stall is not None
         self._deliver(message.unfetched_settlement(error) if failed else message.unstarted_release())

@@ -34,10 +34,11 @@ from .._gen.queue_methods import QueueMethods, QueueParent, QueueStepJob
 from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
+from .diagnosis import Diagnosis
 from .flow import StepFunction, StepRequests
 from .scope.flow import Flow, FlowBlock
 from .scope.run import Run, open_run
-from .settle_size import check_result
+from .settle_size import SETTLEMENT_BYTES, UNDECODABLE_BYTES, check_result, fit_diagnosis, settle_room
 from .stale import StaleMessages
 
 if TYPE_CHECKING:
@@ -80,6 +81,8 @@ class Reserved:
     """Why the handler can no longer choose the outcome, which is a snooze after an interrupted step (Q-155)."""
     rejected: bool = False
     """Whether the interruption is a call that the scope has rejected. The outcome is then `reject` (Q-176)."""
+    diagnosis: Diagnosis | None = None
+    """What its retry or rejection carries."""
 
     @property
     def detail(self) -> str:
@@ -92,7 +95,7 @@ class Reserved:
         if reason is not None:
             reason = fit_text(reason, QUEUE_REASON_BYTES_MAX)
         one = self.delivery
-        return QueueSettlement(
+        settlement = QueueSettlement(
             message_id=one.message_id,
             token=one.token,
             sent_at=one.sent_at,
@@ -101,6 +104,9 @@ class Reserved:
             reason=reason,
             result=self.result if outcome is QueueOutcome.COMPLETE else None,
         )
+        if reason is not None and self.diagnosis is not None:
+            settlement.causes, settlement.trace = self.diagnosis.causes, self.diagnosis.trace
+        return settlement
 
     def unstarted_release(self) -> QueueSettlement:
         """Records a release before the program has seen the message, which returns its token to the rate (Q-62)."""
@@ -219,6 +225,9 @@ class Reserved:
     async def settle(self, settlement: QueueSettlement) -> None:
         """Sends one outcome in the message's own session. After a failed request the program may send another."""
         with self.session.engine.operating(wire.QUEUE_SETTLE, self.route):
+            if settlement.reason is not None:
+                size = SETTLEMENT_BYTES + UNDECODABLE_BYTES + len(settlement.reason.encode())
+                fit_diagnosis(self.session, settlement, settle_room(self.session, self.route) - size)
             request = wire.QueueSettleRequest(route=self.route, settlements=(settlement,))
             try:
                 reply = await self.session.exchange(wire.QUEUE_SETTLE, request)
@@ -512,6 +521,12 @@ async def open_scope(message: QueueMessage, blocking: bool) -> Run:
 
 def scope_of(message: QueueMessage) -> Run | None:
     return message._reserved.scope  # pyright: ignore[reportPrivateUsage]
+
+
+def explain(message: QueueMessage, diagnosis: Diagnosis) -> None:
+    """Lets the retry or rejection that follows carry a diagnosis, unless the message's consumer has `traces` off."""
+    if (job := message._job) is None or job.traces:  # pyright: ignore[reportPrivateUsage]
+        message._reserved.diagnosis = diagnosis  # pyright: ignore[reportPrivateUsage]
 
 
 def trust_return(message: QueueMessage) -> None:

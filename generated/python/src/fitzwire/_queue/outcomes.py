@@ -29,6 +29,7 @@ from .settle_size import (
     TOKEN_BYTES,
     UNDECODABLE_BYTES,
     UNSTARTED_BYTES,
+    fit_diagnosis,
     settle_room,
 )
 
@@ -74,6 +75,8 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
                 size += UNSTARTED_BYTES
             elif outcome.settlement.undecodable:
                 size += UNDECODABLE_BYTES
+            if reason is not None:
+                size += fit_diagnosis(session, outcome.settlement, room - size)
             if size > left or len(parts[-1]) == QUEUE_BATCH_MAX:
                 parts.append([])
                 left = room

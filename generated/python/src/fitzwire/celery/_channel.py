@@ -22,6 +22,7 @@ from kombu.transport.base import to_rabbitmq_queue_arguments
 import fitzwire
 
 from ._bindings import Binding
+from ._diagnosis import Diagnosis, diagnose
 from ._envelope import ORIGIN, instant, pack, unpack
 from ._inbox import Delivery, Verdict
 from ._intake import CLOSE_SECONDS, Intake
@@ -213,6 +214,7 @@ class Channel(virtual.Channel):
             message: Any = None if payload is None else self.Message(payload, channel=self)
         except (ValueError, LookupError, TypeError, AttributeError) as error:
             LOG.error("rejected a message that fitzwire.celery has not sent: %r", error)
+            delivery.diagnosis = diagnose(error)
             post(delivery.decide, "malformed")
             return None
         if message is None or no_ack:
@@ -234,6 +236,11 @@ class Channel(virtual.Channel):
     def basic_reject(self, delivery_tag: str, requeue: bool = False) -> None:
         if (delivery := self._decide(delivery_tag, "requeue" if requeue else "reject")) is not None and requeue:
             self._run(await_settled([delivery]))
+
+    def explain(self, delivery_tag: str, diagnosis: Diagnosis) -> None:
+        """Lets a later rejection of the message carry a diagnosis."""
+        if (delivery := self._unacked.get(delivery_tag)) is not None:
+            delivery.diagnosis = diagnosis
 
     def basic_recover(self, requeue: bool = False) -> Any:
         for tag in list(self._unacked):

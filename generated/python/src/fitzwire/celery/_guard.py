@@ -22,6 +22,8 @@ from celery.worker.state import task_ready
 import fitzwire
 
 from ._attempt import Unfinished, run_attempt
+from ._channel import Channel
+from ._diagnosis import Diagnosis, diagnose, diagnosis_of
 from ._envelope import KEY, ORIGIN
 from ._link import is_caused_by_message, may_succeed_later
 from ._masking import is_fitz_url
@@ -80,6 +82,7 @@ class OutcomeGuard(bootsteps.Step):
             thread.start()
             self._resending.append(thread)
         elif not is_failing():  # otherwise the shutdown releases it, and this worker does not get it again
+            explain_rejection(request, result.diagnosis)
             request.reject(requeue=True)
 
     def start(self, parent: Any) -> None:
@@ -115,6 +118,8 @@ class Ending:
             return callback(*args, **options)
         if self._kept:
             return
+        if args and not self._request.acknowledged:
+            explain_rejection(self._request, diagnosis_of(args[0]))
         with verdicts_held(self._request) as verdicts:
             try:
                 callback(*args, **options)
@@ -122,10 +127,16 @@ class Ending:
                 if (cause := fitz_error_in(error)) is None or is_caused_by_message(cause) or self._stored:
                     raise
                 self._kept = True
-                unfinished = Unfinished(str(cause), permanent=not may_succeed_later(cause))
+                unfinished = Unfinished(str(cause), not may_succeed_later(cause), diagnose(error))
                 verdicts[:] = [partial(self._keep, self._request, unfinished)]
             else:
                 self._stored = True
+
+
+def explain_rejection(request: Any, diagnosis: Diagnosis | None) -> None:
+    """Passes a diagnosis to the request's channel, if its broker is Fitz."""
+    if diagnosis is not None and isinstance(channel := request.message.channel, Channel):
+        channel.explain(request.message.delivery_tag, diagnosis)
 
 
 @contextmanager

@@ -16,6 +16,7 @@ from typing import Final
 import fitzwire
 
 from . import _revocations
+from ._diagnosis import explain
 from ._inbox import Delivery, Inbox, Verdict
 from ._link import Link
 from ._settings import Settings
@@ -59,7 +60,8 @@ class Intake:
 
         async def start(client: fitzwire.Client) -> fitzwire.QueueConsumer:
             handler = partial(self._handle, source)
-            return await client.queue.consume(source.route, handler, reservation=self._settings.reservation)
+            reservation, traces = self._settings.reservation, self._settings.traces
+            return await client.queue.consume(source.route, handler, reservation=reservation, traces=traces)
 
         source.consumer = await self._link.persist(start, self._settings.outage_timeout)
         self._sources.by_tag[tag] = source
@@ -104,6 +106,7 @@ class Intake:
             while not (await asyncio.wait([delivery.verdict], timeout=reservation / 3))[0]:
                 await message.extend(reservation)
             verdict = delivery.verdict.result()
+            self._explain(message, delivery)
             await settle(message, "release" if verdict == "requeue" else verdict)  # the next `get` must find it
         except fitzwire.FitzError as error:
             LOG.warning("message %d of %s may be redelivered: %s", message.id, message.route, error)
@@ -169,8 +172,13 @@ class Intake:
                     raise
                 lost = True
         if lost or delivery.verdict.result() != "ack":  # returning completes it, and frees the slot before the fsync
+            self._explain(message, delivery)
             with suppress(fitzwire.StaleHandleError):
                 await settle(message, delivery.verdict.result())
+
+    def _explain(self, message: fitzwire.QueueMessage, delivery: Delivery) -> None:
+        if delivery.diagnosis is not None and self._settings.traces:
+            explain(message, delivery.diagnosis)
 
     # The prefetch count.
 

@@ -20,6 +20,7 @@ DEFAULTS: Final[dict[str, Any]] = {
     "REALM": "django",
     "KEEP_RESULTS": timedelta(days=1),
     "MAX_ATTEMPTS": 5,
+    "TRACES": True,
 }
 
 KEEP_RESULTS_MAX: Final = timedelta(days=365)
@@ -36,6 +37,7 @@ class Settings:
     """The realm and the area of the backend's routes."""
     keep_results: timedelta
     max_attempts: int
+    traces: bool
 
     @property
     def results_route(self) -> str:
@@ -68,11 +70,12 @@ def read_settings(alias: str, given: dict[str, Any]) -> Settings:
         "KEEP_RESULTS must be seconds or a timedelta, above zero and at most a year",
     )
     require(isinstance(attempts, int) and attempts >= 1, "MAX_ATTEMPTS must be a whole number of at least 1")
+    require(isinstance(options["TRACES"], bool), "TRACES must be True or False")
     try:
         client = shared_client({"url": options["URL"], **options["CONNECT"]})
     except (TypeError, fitzwire.ConfigError) as error:
         raise ImproperlyConfigured(f"TASKS[{alias!r}]['OPTIONS']['CONNECT']: {error}") from error
-    return Settings(client, f"{segment(realm)}/{segment(alias)}", keep, attempts)
+    return Settings(client, f"{segment(realm)}/{segment(alias)}", keep, attempts, options["TRACES"])
 
 
 def shared_client(options: dict[str, Any]) -> fitzwire.sync.Client:

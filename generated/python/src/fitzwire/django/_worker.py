@@ -21,6 +21,7 @@ from django.tasks.signals import task_finished, task_started
 from fitzwire import Commit, FitzError, Unauthorized
 from fitzwire.sync import QueueMessage
 
+from ..sync._queue import explain_error
 from ._backend import FINISHED, KEEP_UNFINISHED, FitzBackend
 from ._enqueue import is_transient
 from ._lookup import task_of
@@ -46,6 +47,7 @@ class Worker:
             task = task_of(call, self._backend.alias)
         except InvalidTask as error:
             log.error("job %d of %r becomes a dead letter: %r", message.id, message.route, str(error))
+            explain_error(message, error)
             return message.reject(str(error))
         reset_queries()
         close_old_connections()
@@ -104,6 +106,7 @@ class Worker:
             self._finish(task, state, message)
         except FitzError as unstored:
             if not is_transient(unstored):  # a retry would repeat the task's effects in vain
+                explain_error(message, unstored)
                 message.reject(f"the task has run, but its result cannot be stored: {unstored}")
             raise
 

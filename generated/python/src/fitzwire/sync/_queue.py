@@ -22,8 +22,9 @@ from .._durable.levels import Level
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
 from .._gen.queue_methods import QueueParent, QueueStepJob
+from .._queue.diagnosis import diagnose
 from .._queue.flow import INSIDE_STEP, StepRequests
-from .._queue.message import flow_of, open_scope, reservations, scope_of, trust_return
+from .._queue.message import explain, flow_of, open_scope, reservations, scope_of, trust_return
 from .._queue.outbox import OutboxFull, OutboxInDoubt, outbox_terms
 from .._queue.receive import release
 from .._transfer.attachment import Attachment
@@ -191,6 +192,11 @@ the message is retried with backoff. It occupies one `concurrency` slot until it
 """
 
 
+def explain_error(message: QueueMessage, error: BaseException) -> None:
+    """Lets the retry or rejection that follows carry an error's causes and stack trace."""
+    explain(message._inner, diagnose(error))  # pyright: ignore[reportPrivateUsage]
+
+
 class QueueConsumer(Handle[fitzwire.QueueConsumer]):
     """Passes messages to a handler until it is drained or closed.
 
@@ -257,6 +263,7 @@ class QueueClient(BlockingQueueMethods):
         attachments: bool | None = False,
         complete_on_return: bool | None = False,
         stop_when_stuck: bool | None = False,
+        traces: bool | None = True,
     ) -> QueueConsumer:
         """Starts a consumer whose handler runs in up to concurrency threads, and returns at once.
 
@@ -275,6 +282,7 @@ class QueueClient(BlockingQueueMethods):
                 attachments=attachments,
                 complete_on_return=complete_on_return,
                 stop_when_stuck=stop_when_stuck,
+                traces=traces,
             ),
             undo=fitzwire.QueueConsumer.aclose,
         )

@@ -148,6 +148,7 @@ class StreamClient(BlockingStreamMethods):
         reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
         prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
+        traces: bool | None = True,
     ) -> QueueConsumer:
         """Handles each record of the matching logs as a job of a queue, in up to concurrency threads.
 
@@ -170,6 +171,7 @@ class StreamClient(BlockingStreamMethods):
                 reservation=reservation,
                 prefetch=prefetch,
                 timeout=timeout,
+                traces=traces,
             ),
             undo=fitzwire.QueueConsumer.aclose,
         )

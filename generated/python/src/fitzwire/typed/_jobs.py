@@ -22,8 +22,11 @@ import fitzwire.sync
 from .._base.awaiting import check_async
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid
+from .._queue.diagnosis import diagnose
+from .._queue.message import explain
 from .._values.codec import Payload
 from ..sync._handlers import check_handler
+from ..sync._queue import explain_error
 
 T = TypeVar("T")
 
@@ -83,6 +86,7 @@ def async_handler(
     check_parameters(handler, "message")
 
     async def reject(message: fitzwire.QueueMessage, error: FitzError) -> None:
+        explain(message, diagnose(error))
         try:
             await message.reject(reason_of(error))
         except FitzError as failed:
@@ -92,6 +96,7 @@ def async_handler(
             raise rejected(error)
 
     async def retry(message: fitzwire.QueueMessage, error: FitzError) -> None:
+        explain(message, diagnose(error))
         with unless_stale():
             await message.retry(reason_of(error), undecodable=True)
         raise error
@@ -128,6 +133,7 @@ def blocking_handler(
     check_parameters(handler, "message")
 
     def reject(message: fitzwire.sync.QueueMessage, error: FitzError) -> None:
+        explain_error(message, error)
         try:
             message.reject(reason_of(error))
         except FitzError as failed:
@@ -142,6 +148,7 @@ def blocking_handler(
         except FitzError as error:
             if reject_undecodable:
                 return reject(message, error)
+            explain_error(message, error)
             with unless_stale():
                 message.retry(reason_of(error), undecodable=True)
             raise

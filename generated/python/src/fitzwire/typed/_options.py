@@ -56,6 +56,7 @@ class Handling(TypedDict, total=False):
     reservation: Duration | None
     prefetch: int | None
     timeout: Duration | None
+    traces: bool | None
 
 
 class Consume(Handling, total=False):

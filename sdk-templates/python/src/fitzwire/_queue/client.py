@@ -94,6 +94,7 @@ class QueueClient(QueueMethods):
         attachments: bool | None = False,
         complete_on_return: bool | None = False,
         stop_when_stuck: bool | None = False,
+        traces: bool | None = True,
     ) -> Opening[QueueConsumer]:
         """Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`.
 
@@ -111,6 +112,8 @@ class QueueClient(QueueMethods):
         message is redelivered, because the handler may have stopped halfway.
         stop_when_stuck: Stops the consumer with `consumer.stuck` when every slot is held by a handler that ignores its
         timeout. By default that is logged each minute.
+        traces: Sends the causes and the stack trace of a handler's error to the broker, where consumers and operators
+        can read them with `failures`. With False, a failure has only its reason.
         """
         concurrency = QUEUE_CONCURRENCY if concurrency is None else concurrency
         reservation = QUEUE_RESERVATION if reservation is None else reservation
@@ -118,6 +121,7 @@ class QueueClient(QueueMethods):
         attachments = False if attachments is None else attachments
         complete_on_return = False if complete_on_return is None else complete_on_return
         stop_when_stuck = False if stop_when_stuck is None else stop_when_stuck
+        traces = True if traces is None else traces
 
         async def start() -> QueueConsumer:
             with naming(RECEIVE, selector):
@@ -126,6 +130,7 @@ class QueueClient(QueueMethods):
                     attachments=bool(attachments),
                     complete_on_return=bool(complete_on_return),
                     stop_when_stuck=bool(stop_when_stuck),
+                    traces=bool(traces),
                 )
                 with in_background():
                     messages = await self._receive(
@@ -203,6 +208,7 @@ def consumer_terms(
         attachments=False,
         complete_on_return=False,
         stop_when_stuck=False,
+        traces=True,
     )
 
 

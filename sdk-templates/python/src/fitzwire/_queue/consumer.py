@@ -61,6 +61,7 @@ class Terms:
     attachments: bool
     complete_on_return: bool
     stop_when_stuck: bool
+    traces: bool
 
     def request(self, count: int, wait: int, reservation: int) -> QueueTakeRequest:
         batch = min(count, QUEUE_BATCH_MAX)

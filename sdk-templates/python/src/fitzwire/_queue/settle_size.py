@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
+from .._base.codec import cut_text
 from .._base.failures import invalid
 from .._core.session import Session
 from .._gen.bounds import QUEUE_RESULT_BYTES_MAX, RECORD_VALUE_MAX
+from .._gen.queue import QueueSettlement
+from .._gen.session import Capability
+from .diagnosis import cut_middle
 
 SETTLEMENT_BYTES: Final = 39
 """The size of a settlement with a delay, not counting the text of its reason."""
@@ -25,6 +29,9 @@ UNDECODABLE_BYTES: Final = 15
 PAUSE_BYTES: Final = 23
 """At most what a pause adds to a SETTLE: its index, flags and values, and the start of their list."""
 
+DIAGNOSIS_BYTES: Final = 23
+"""At most what causes and a trace add to a SETTLE besides their texts, including the start of their list."""
+
 REQUEST_BYTES: Final = 37
 """Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
 
@@ -32,6 +39,18 @@ REQUEST_BYTES: Final = 37
 def settle_room(session: Session, route: str) -> float:
     """Returns how many bytes one SETTLE has for its settlements."""
     return min(RECORD_VALUE_MAX, session.frame_max) - REQUEST_BYTES - len(route.encode())
+
+
+def fit_diagnosis(session: Session, settlement: QueueSettlement, room: float) -> int:
+    """Cuts a settlement's causes and trace to the room that is left in an empty SETTLE, and returns their size.
+
+    It removes them for a broker without the capability job_history.
+    """
+    left = int(room) - DIAGNOSIS_BYTES if session.capabilities & Capability.JOB_HISTORY else 0
+    causes = cut_text(settlement.causes or "", max(left, 0))
+    trace = cut_middle(settlement.trace or "", max(left - len(causes.encode()), 0))
+    settlement.causes, settlement.trace = causes or None, trace or None
+    return DIAGNOSIS_BYTES + len(causes.encode()) + len(trace.encode()) if causes or trace else 0
 
 
 def check_result(session: Session, route: str, result: bytes) -> None:

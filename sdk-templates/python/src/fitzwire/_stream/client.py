@@ -202,6 +202,7 @@ class StreamClient(StreamMethods):
         reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
         prefetch: int | None = 0,
         timeout: Seconds | timedelta | None = None,
+        traces: bool | None = True,
     ) -> Opening[QueueConsumer]:
         """Handles each record of the logs that match a selector as a job of a queue, which replicas can share.
 
@@ -221,7 +222,7 @@ class StreamClient(StreamMethods):
 
         order, start, since, types, except_types, type_prefix, window: As for `create_consumer`. By default it begins at
         the oldest record, and the jobs of each log run one at a time, in order.
-        concurrency, reservation, prefetch, timeout: As for `QueueClient.consume`.
+        concurrency, reservation, prefetch, timeout, traces: As for `QueueClient.consume`.
         """
         types = () if types is None else types
         except_types = () if except_types is None else except_types
@@ -254,6 +255,7 @@ class StreamClient(StreamMethods):
                 reservation=reservation,
                 prefetch=prefetch,
                 timeout=timeout,
+                traces=traces,
                 attachments=True,
             )
             start_watch(consumer, lambda receipt: watch(STREAM_CONSUMER_WAIT_SECS_MAX, receipt=receipt), first)

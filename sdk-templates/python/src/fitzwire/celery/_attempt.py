@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any, Final, NoReturn
 
+from ._diagnosis import Diagnosis, diagnose, diagnosis_of
 from ._worker import is_failing
 
 TRACER: Final = ("celery.app.trace", "trace_task")
@@ -50,6 +51,7 @@ class Unfinished:
     """Why its outcome was not stored. None if it was not started."""
     permanent: bool = False
     """Whether the worker's other tasks would fail in the same way."""
+    diagnosis: Diagnosis | None = None
 
 
 class OutcomeNotStored(BaseException):
@@ -70,7 +72,7 @@ class Attempt:
         return max(self.deadline, now + LIMIT_MARGIN / 2)
 
     def abandon(self, cause: Exception, permanent: bool) -> NoReturn:
-        self.unfinished = Unfinished(str(cause), permanent)
+        self.unfinished = Unfinished(str(cause), permanent, diagnose(cause))
         raise OutcomeNotStored(str(cause)) from cause
 
 
@@ -90,6 +92,8 @@ def run_attempt(trace: Callable[..., Any], acks_late: bool, limit: float | None,
             raise
     finally:
         ATTEMPT.reset(previous)
+    if acks_late:  # any other task is acknowledged already
+        diagnosis_of(result)
     return attempt.unfinished or result  # even if the task has caught OutcomeNotStored
 
 

@@ -9,6 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
+from ._diagnosis import Diagnosis
+
 Verdict: TypeAlias = Literal["ack", "requeue", "release", "reject", "malformed"]
 """A consumer requeues a message, which marks it as redelivered. The adapter releases one that nobody has decided on."""
 
@@ -21,6 +23,8 @@ class Delivery:
     body: bytes
     redelivered: bool = False
     revoked_task: str | None = None
+    diagnosis: Diagnosis | None = None
+    """Of the error because of which it is requeued or rejected."""
     verdict: asyncio.Future[Verdict] = field(default_factory=lambda: asyncio.get_running_loop().create_future())
     settled: asyncio.Event = field(default_factory=asyncio.Event)
     """Set once the verdict is carried out, or is certain to be."""

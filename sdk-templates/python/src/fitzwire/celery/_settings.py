@@ -44,6 +44,7 @@ class Settings:
     reservation: int
     outage_timeout: float
     lowest_priority_first: bool
+    traces: bool
 
     def route(self, scheme: str, area: str, name: str) -> str:
         return f"{scheme}://{self.realm}/{area}/{segment(name)}"
@@ -84,6 +85,7 @@ def read_settings(urls: str, options: Mapping[str, Any]) -> Settings:
         reservation=seconds(options, "reservation", RESERVATION),
         outage_timeout=seconds(options, "outage_timeout", OUTAGE_TIMEOUT),
         lowest_priority_first=bool(options.get("lowest_priority_first")),
+        traces=options.get("traces") is None or bool(options["traces"]),
     )
 
 

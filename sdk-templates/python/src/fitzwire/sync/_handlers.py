@@ -47,9 +47,10 @@ async def handle(handler: Callable[[], T], cancelled: threading.Event) -> T:
     running = in_thread(handler)
     try:
         result = await asyncio.shield(running)
-    except asyncio.CancelledError:
+    except asyncio.CancelledError as cancellation:
         cancelled.set()
         await asyncio.wait([running])
+        cancellation.__context__ = running.exception()  # so that a trace shows the handler's frames
         if running.exception() is not None or not isinstance(cancelled, Cancellation):
             raise
         result = running.result()

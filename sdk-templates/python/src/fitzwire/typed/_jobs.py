@@ -20,8 +20,11 @@ import fitzwire.sync
 from .._base.awaiting import check_async
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid
+from .._queue.diagnosis import diagnose
+from .._queue.message import explain
 from .._values.codec import Payload
 from ..sync._handlers import check_handler
+from ..sync._queue import explain_error
 
 T = TypeVar("T")
 
@@ -81,6 +84,7 @@ def async_handler(
     check_parameters(handler, "message")
 
     async def reject(message: fitzwire.QueueMessage, error: FitzError) -> None:
+        explain(message, diagnose(error))
         try:
             await message.reject(reason_of(error))
         except FitzError as failed:
@@ -90,6 +94,7 @@ def async_handler(
             raise rejected(error)
 
     async def retry(message: fitzwire.QueueMessage, error: FitzError) -> None:
+        explain(message, diagnose(error))
         with unless_stale():
             await message.retry(reason_of(error), undecodable=True)
         raise error
@@ -126,6 +131,7 @@ def blocking_handler(
     check_parameters(handler, "message")
 
     def reject(message: fitzwire.sync.QueueMessage, error: FitzError) -> None:
+        explain_error(message, error)
         try:
             message.reject(reason_of(error))
         except FitzError as failed:
@@ -140,6 +146,7 @@ def blocking_handler(
         except FitzError as error:
             if reject_undecodable:
                 return reject(message, error)
+            explain_error(message, error)
             with unless_stale():
                 message.retry(reason_of(error), undecodable=True)
             raise

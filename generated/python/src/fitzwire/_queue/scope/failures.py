@@ -130,10 +130,13 @@ class Failures:
     def _within(self, error: BaseException) -> list[tuple[StepFailed, Failure]]:
         return [(one, self._raised[one]) for one in wrapped(error, StepFailed) if one in self._raised]
 
-    def attach_originals(self, error: BaseException) -> None:
-        """Gives the failures that leave the scope their functions' errors, so that logs show those stacks."""
+    def attach_originals(self, error: BaseException, stored: bool = False) -> None:
+        """Gives the failures that leave the scope their functions' errors, so that logs show those stacks.
+
+        Stored failures get theirs only once the handler has ended, because a later run could not see the same.
+        """
         for failed, one in self._within(error):
-            if not one.stored and one.original is not None:
+            if one.stored == stored and one.original is not None:
                 failed.__cause__ = one.original
 
     def outcome_of(self, error: BaseException) -> tuple[QueueOutcome, str] | None:

@@ -66,9 +66,10 @@ class Command(BaseCommand):
     def _serve(self, backend: FitzBackend, names: list[str], concurrency: int, verbosity: int) -> None:
         worker, queues = Worker(backend), [backend.jobs(name) for name in names or [None]]
         previous = {number: signal.signal(number, signal.default_int_handler) for number in SIGNALS}
+        traces = backend.settings.traces
         try:
             for queue in queues:
-                self._wait_for_broker(partial(queue.consume, worker.handle, concurrency=concurrency))
+                self._wait_for_broker(partial(queue.consume, worker.handle, concurrency=concurrency, traces=traces))
             if verbosity > 0:
                 self._print(f"Worker {worker.id} serves {', '.join(queue.route for queue in queues)}")
             backend.settings.client.run_until_signal()
