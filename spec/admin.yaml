@@ -601,7 +601,7 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
       - {name: state, type: string, values: [all, unfinished, ready, delayed, blocked, suspended, running, reserved, dead, finished, completed, cancelled], example: all, doc: "Which jobs to examine: all, which is the default, unfinished, ready, delayed, blocked, suspended, running, dead, finished, completed or cancelled. Unfinished includes dead, blocked includes suspended, and reserved means running."}
-      - {name: text, type: string, example: "k", doc: "What the last error, body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
+      - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
       - {name: after, type: u64, example: "0", doc: "Examines only jobs with a higher ID."}
       - {name: before, type: u64, example: "900", doc: "Examines only jobs with a lower ID."}
       - {name: cursor, type: string, example: "u0", doc: "The member next of the previous page. The other parameters must stay the same, except limit."}
@@ -622,7 +622,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: route, required: true, example: "queue://acme/a/b", doc: "The queue."}
-      - {name: text, type: string, example: "k", doc: "What the last error, body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
+      - {name: text, type: string, example: "k", doc: "What the last error, its causes, the body, group, unique key, awaited step or a header must contain, in any case; or an ID. By default all match."}
       - {name: after, type: u64, example: "0", doc: "Examines the dead letters with a higher ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "How many to examine, at least 1. It is never more than admin_page_items_max, which is the default."}
     answers:
@@ -1833,7 +1833,7 @@ types:
       - {name: unique, type: string, optional: true, doc: "Its unique key."}
       - {name: progress, type: string, optional: true, doc: "What the handler of a reserved message has last reported."}
       - {name: held_slot, type: bool, optional: true, doc: "True if it is reserved although its worker's session has ended."}
-      - {name: error_pattern, type: string, optional: true, doc: "Only in a search: its last error with # in place of numbers and IDs."}
+      - {name: error_pattern, type: string, optional: true, doc: "Only in a search: its last error and that error's causes, with # in place of numbers and IDs."}
       - {name: in_flow, type: bool, optional: true, doc: "True if it has steps, or belongs to a step of another job."}
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
       - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}

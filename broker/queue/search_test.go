@@ -100,6 +100,18 @@ func TestSearchCoversEveryState(t *testing.T) {
 	}
 }
 
+func TestSearchMatchesTheLatestCausesAndNoTrace(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	s.send(plain("a")...)
+	s.settle(traced(s.next(), again, "first"))
+	s.settle(traced(s.next(), reject, "order 17"))
+	for text, want := range map[string]string{"Cause of order": "[1]", "cause of first": "[]", "trace of": "[]"} {
+		equal(t, w.found(admindispatch.QueueSearch{Text: text}), want+" of 1")
+	}
+	equal(t, w.search("", 0, 1).Messages[0].ErrorPattern, "order # (caused by cause of order #)")
+}
+
 func TestSearchCountsOnlyJobsOfItsStateTowardsAPage(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.controlling()

@@ -12,8 +12,8 @@ export interface Detail {
   readonly error?: string;
   readonly facts: readonly Fact[];
   readonly headers?: readonly Fact[];
-  /** A part that its owner keeps current. It precedes the facts. */
-  readonly section?: Node | undefined;
+  /** Parts that their owners keep current. They precede the facts. */
+  readonly sections?: readonly Node[];
   /** Bytes in base64, by their title. */
   readonly contents: Readonly<Record<string, string>>;
 }
@@ -65,7 +65,7 @@ function viewer(title: string, base64: string, subject: string): HTMLElement {
 
 /** Returns the content of the card. */
 export function drawDetail(detail: Detail): Node[] {
-  const { title, badge, actions = [], error, section, facts, headers = [], contents } = detail;
+  const { title, badge, actions = [], error, sections = [], facts, headers = [], contents } = detail;
   const top = element('div', { class: 'top' }, element('h3', {}, title), badge ?? '');
   const parts: Node[] = [top, element('div', { class: 'fields actions' }, ...actions)];
   if (error) {
@@ -73,8 +73,7 @@ export function drawDetail(detail: Detail): Node[] {
       element('div', { class: 'error' }, element('h4', {}, 'Last error'), element('p', {}, printableLines(error))),
     );
   }
-  if (section) parts.push(section);
-  parts.push(factList(facts));
+  parts.push(...sections, factList(facts));
   if (headers.length > 0) {
     parts.push(element('div', { class: 'headers' }, element('h4', {}, 'Headers'), factList(headers)));
   }

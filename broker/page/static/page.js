@@ -67,11 +67,11 @@ async function underBoth(a, b, fn) {
     for (const stop of leave2) stop();
   }
 }
-function sleep(clock, ms, signal) {
+function sleep(clock2, ms, signal) {
   return new Promise((resolve, reject) => {
     let leave2 = () => {
     };
-    const stop = clock.setTimer(ms, () => {
+    const stop = clock2.setTimer(ms, () => {
       leave2();
       resolve();
     });
@@ -88,9 +88,9 @@ function orAbort(promise, signal) {
     promise.then(resolve, reject).finally(leave2);
   });
 }
-async function atMost(clock, ms, happened, signal) {
+async function atMost(clock2, ms, happened, signal) {
   const late = new Deferred();
-  const stop = clock.setTimer(ms, () => late.resolve());
+  const stop = clock2.setTimer(ms, () => late.resolve());
   try {
     await orAbort(Promise.race([late.promise, happened]), signal);
   } finally {
@@ -170,12 +170,12 @@ var FitzError = class extends Error {
   /** The index, from 0, of the part that has failed a commit. It is undefined for any other error. */
   part;
   constructor(details) {
-    const { code, number, operation, route, text } = details;
+    const { code: code2, number, operation, route, text } = details;
     const where = operation === void 0 ? "" : `${operation} ${JSON.stringify(route ?? "")}: `;
-    const what = number === void 0 ? code : `${code} (${number})`;
+    const what = number === void 0 ? code2 : `${code2} (${number})`;
     super(where + what + (text ? `: ${text}` : ""), details.cause === void 0 ? {} : { cause: details.cause });
     this.name = this.class.endsWith("Error") ? this.class : `${this.class}Error`;
-    this.code = code;
+    this.code = code2;
     this.retry = details.retry;
     this.outcome = details.outcome;
     this.text = text ?? "";
@@ -343,8 +343,8 @@ var LeaseQueueFullError = class extends LeaseError {
   static class = "LeaseQueueFull";
 };
 // @__NO_SIDE_EFFECTS__
-function meaning(code, type, retry2 = "never", outcome2 = "rejected") {
-  return { code, type, retry: retry2, outcome: outcome2 };
+function meaning(code2, type, retry2 = "never", outcome2 = "rejected") {
+  return { code: code2, type, retry: retry2, outcome: outcome2 };
 }
 // @__NO_SIDE_EFFECTS__
 function numbered(runs) {
@@ -1329,8 +1329,8 @@ function classOf(value) {
 }
 
 // ../../generated/typescript/src/base/failures.ts
-function failure(code, text, cause, outcome2) {
-  const { type: Type, ...meaning2 } = conditions[code];
+function failure(code2, text, cause, outcome2) {
+  const { type: Type, ...meaning2 } = conditions[code2];
   return new Type({ ...meaning2, outcome: outcome2 ?? meaning2.outcome, text, cause });
 }
 function invalid(problem) {
@@ -1366,8 +1366,8 @@ function refused(op, { code: number, message: text }, fromBroker = true) {
   }
   const known = refusals[number];
   if (known === void 0) {
-    const code = `code ${number}`;
-    return new ServerError({ code, number, retry: "never", outcome: "unknown", text, fromBroker });
+    const code2 = `code ${number}`;
+    return new ServerError({ code: code2, number, retry: "never", outcome: "unknown", text, fromBroker });
   }
   let Type = known.type;
   if (op?.name === "lease.subscribe" && known.code === "lease.bad_request") {
@@ -1377,11 +1377,11 @@ function refused(op, { code: number, message: text }, fromBroker = true) {
   }
   return new Type({ ...known, number, text, fromBroker });
 }
-function ownRefusal(code, message2, cause) {
-  return changed(refused(void 0, { code: numberOf(code), message: message2 }, false), { cause });
+function ownRefusal(code2, message2, cause) {
+  return changed(refused(void 0, { code: numberOf(code2), message: message2 }, false), { cause });
 }
-function numberOf(code) {
-  return Number(Object.entries(refusals).find(([, meaning2]) => meaning2.code === code)?.[0]);
+function numberOf(code2) {
+  return Number(Object.entries(refusals).find(([, meaning2]) => meaning2.code === code2)?.[0]);
 }
 function named(operation, route, error) {
   if (!(error instanceof FitzError) || error.operation !== void 0) return error;
@@ -1419,8 +1419,8 @@ function hide(problem, token) {
 }
 function textOf(problem) {
   if (!(problem instanceof Error)) return readable(problem);
-  const code = problem.code;
-  return problem.message || code || problem.name;
+  const code2 = problem.code;
+  return problem.message || code2 || problem.name;
 }
 
 // ../../generated/typescript/src/commit/check.ts
@@ -1741,7 +1741,7 @@ function parseAddress(text) {
 // ../../generated/typescript/src/core/dial.ts
 var headStartMs = 500;
 var racersMax = 16;
-function race({ addresses, previous, clock, enter }, signal) {
+function race({ addresses, previous, clock: clock2, enter }, signal) {
   const first = previous === void 0 ? 0 : previous.member + (previous.ip === void 0 ? 1 : 0);
   const members = addresses.map((address2, member) => ({ ...address2, member }));
   const waiting = [...members.slice(first), ...members.slice(0, first)];
@@ -1778,7 +1778,7 @@ function race({ addresses, previous, clock, enter }, signal) {
       const racer = { place, stop: new AbortController() };
       started.push(racer);
       running2.add(racer);
-      if (waiting.length > 0) stopTimer = clock.setTimer(headStartMs, startNext);
+      if (waiting.length > 0) stopTimer = clock2.setTimer(headStartMs, startNext);
       enter(place, racer.stop.signal).then(
         (result) => {
           if (!running2.delete(racer)) return;
@@ -1826,8 +1826,8 @@ var FirstUse = class {
   #waiters = /* @__PURE__ */ new Set();
   #failures = 0;
   #stopTimer;
-  constructor(clock, open2, delayMs) {
-    this.#clock = clock;
+  constructor(clock2, open2, delayMs) {
+    this.#clock = clock2;
     this.#open = open2;
     this.#delayMs = delayMs;
   }
@@ -2216,14 +2216,14 @@ var Registrations = class {
     for (const [watcher, active] of [...registration?.watchers ?? []]) if (active) watcher.pushed(item);
   }
   /** Acts on SUB_ENDED: the broker has removed a registration already (W-68). */
-  ended({ domain: domain2, subscriptionId, code, reason, dropped }) {
+  ended({ domain: domain2, subscriptionId, code: code2, reason, dropped }) {
     const name = key({ domain: domain2 }, subscriptionId);
     const registration = this.#byId.get(name);
     if (registration === void 0) return;
     this.#byId.delete(name);
     registration.id = 0n;
     registration.over = ![...registration.watchers.values()].includes(false);
-    const cause = refused(void 0, { code, message: reason });
+    const cause = refused(void 0, { code: code2, message: reason });
     this.#end(registration, subscriptionLost(registration.selector, "subscription_ended", Number(dropped), cause));
   }
   /** Ends the watchers whose SUBSCRIBE has succeeded. The reply of the others makes the registration anew. */
@@ -2538,22 +2538,22 @@ var Session = class {
   call(request2, signal) {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason);
-      const { clock, limits: limits2 } = this.engine;
+      const { clock: clock2, limits: limits2 } = this.engine;
       const call = new Call(request2, (error, reply) => {
         stopTimer();
         stopSignal();
         if (reply === void 0) reject(error);
         else resolve(reply);
       });
-      const madeAt = clock.now();
+      const madeAt = clock2.now();
       if (madeAt >= this.#silentAt) this.look();
       const timeOut = () => this.#giveUp(call, call.excess ? overloaded() : failure("request.timeout", "no reply in time"));
       const timeoutMs = (request2.waitMs ?? 0) + limits2.requestTimeoutMs;
       let stopTimer = timeoutMs === Infinity ? () => {
-      } : clock.setTimer(timeoutMs, timeOut);
+      } : clock2.setTimer(timeoutMs, timeOut);
       call.extend = (ms) => {
         stopTimer();
-        stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
+        stopTimer = clock2.setTimer(Math.max(madeAt + ms - clock2.now(), 0), timeOut);
       };
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
@@ -2797,8 +2797,8 @@ var Session = class {
   /** Reads the first record of the broker: a hello, or the reason why there is none (W-34). */
   #greet(type, value) {
     if (type === goaway.type) {
-      const { code, reason } = decode(goaway, value, "goaway");
-      const cause = refused(void 0, { code, message: hide(reason, this.#token) });
+      const { code: code2, reason } = decode(goaway, value, "goaway");
+      const cause = refused(void 0, { code: code2, message: hide(reason, this.#token) });
       throw changed(failure("auth.rejected", cause.text, cause), { retry: cause.retry });
     }
     if (type !== serverHello.type) throw violation("the first record is neither a hello nor a rejection");
@@ -2934,9 +2934,9 @@ var Session = class {
   }
   /** Ends the session in order, so that the broker knows at once. Fulfilled when the connection has ended. */
   async leave(reason) {
-    const { clock, limits: limits2 } = this.engine;
+    const { clock: clock2, limits: limits2 } = this.engine;
     if (this.#finish(reason)) this.#transport?.leave();
-    const stop = clock.setTimer(limits2.closeTimeoutMs / 4, () => this.#transport?.close());
+    const stop = clock2.setTimer(limits2.closeTimeoutMs / 4, () => this.#transport?.close());
     await this.#disconnected.promise;
     stop();
   }
@@ -4147,8 +4147,8 @@ var Tenure = class {
     });
   }
   #at(instant2, fn) {
-    const { clock } = this.engine;
-    return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
+    const { clock: clock2 } = this.engine;
+    return clock2.setTimer(Math.max(instant2 - clock2.now(), 0), fn);
   }
   /** Ends a tenure whose deadline has passed although no timer has come yet (L-104). */
   look() {
@@ -4890,13 +4890,13 @@ var Lease = class {
 // ../../generated/typescript/src/lease/acquire.ts
 async function grant(engine, terms) {
   const { key: key2, ttlMs, waitMs, began, signal } = terms;
-  const { clock } = engine;
+  const { clock: clock2 } = engine;
   let leftMs = waitMs;
   for (let useless = 0; ; ) {
-    const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock.now() - began), 0));
-    leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock.now() - began) / 1e3) * 1e3), 0);
+    const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock2.now() - began), 0));
+    leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock2.now() - began) / 1e3) * 1e3), 0);
     const turnMs2 = Math.min(leftMs, leaseWaitSecsMax * 1e3);
-    let sent = clock.now();
+    let sent = clock2.now();
     let queued = false;
     let reply;
     try {
@@ -4904,28 +4904,28 @@ async function grant(engine, terms) {
         queued = true;
       });
     } catch (error) {
-      const code = codeOf(error);
+      const code2 = codeOf(error);
       if (isUnsent(error)) continue;
-      const lost = error instanceof FitzError && error.retry === "reconnect" && code !== "protocol.violation";
+      const lost = error instanceof FitzError && error.retry === "reconnect" && code2 !== "protocol.violation";
       if (queued && lost) continue;
-      if (code === "lease.timeout" && leftMs > turnMs2) {
+      if (code2 === "lease.timeout" && leftMs > turnMs2) {
         leftMs -= turnMs2;
         continue;
       }
-      if (code === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait timed out");
+      if (code2 === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait timed out");
       throw error;
     }
     let token = reply.fencingToken;
     let problem;
     if (queued) {
-      sent = clock.now();
+      sent = clock2.now();
       try {
         token = await renew(session, key2, token, ttlMs, signal);
       } catch (error) {
         problem = error;
       }
     }
-    const good = problem === void 0 && reply.kind === LeaseGrantKind.acquired && clock.now() < expiry(sent, ttlMs);
+    const good = problem === void 0 && reply.kind === LeaseGrantKind.acquired && clock2.now() < expiry(sent, ttlMs);
     if (good) {
       if (session.over === void 0) return new Lease(new Held(session, terms, token, sent));
       throw session.over;
@@ -4936,7 +4936,7 @@ async function grant(engine, terms) {
     if (problem !== void 0 && !askAgain) throw problem;
     if (useless > 0) {
       if (leftMs === 0) throw leaseLost(key2.route, "expired", problem);
-      await sleep(clock, engine.delay(retryBackoff, useless - 1), signal);
+      await sleep(clock2, engine.delay(retryBackoff, useless - 1), signal);
     }
     useless++;
   }
@@ -5287,7 +5287,7 @@ var InventoryObserver = class {
    * until a minute has passed without a gap (OB-43).
    */
   async #run() {
-    const { clock } = this.#engine;
+    const { clock: clock2 } = this.#engine;
     const life = this.#life.signal;
     try {
       for (let attempt = 0; ; attempt++) {
@@ -5295,10 +5295,10 @@ var InventoryObserver = class {
           await this.#engine.changed(life);
           life.throwIfAborted();
         }
-        const began = clock.now();
+        const began = clock2.now();
         await this.#follow(this.#engine.usable);
-        if (clock.now() - began >= gapBackoffResetMs) attempt = 0;
-        if (attempt > 0) await sleep(clock, this.#engine.delay(gapBackoff, attempt - 1), life);
+        if (clock2.now() - began >= gapBackoffResetMs) attempt = 0;
+        if (attempt > 0) await sleep(clock2, this.#engine.delay(gapBackoff, attempt - 1), life);
         life.throwIfAborted();
       }
     } catch {
@@ -5709,8 +5709,8 @@ var LeaseClient = class extends LeaseMethods {
    */
   run(route, options, fn) {
     const running2 = this.#run(route, options, fn).catch((error) => {
-      const { code, reason } = error ?? {};
-      if (code === "lease.lost" && reason === "client_closed") running2.catch(() => {
+      const { code: code2, reason } = error ?? {};
+      if (code2 === "lease.lost" && reason === "client_closed") running2.catch(() => {
       });
       throw error;
     });
@@ -5850,8 +5850,8 @@ async function drain(engine, signal) {
     });
   }
   const closed = failure("conn.closed", "the client was closed");
-  const ending = drainHolders(engine, closed, signal);
-  if (ending !== void 0) await ending;
+  const ending2 = drainHolders(engine, closed, signal);
+  if (ending2 !== void 0) await ending2;
   const queues2 = queuesOf(engine);
   if (queues2?.outboxes.size) {
     await orAbort(queues2.drainOutboxes(closed), signal).catch(() => queues2.closeOutboxes(closed));
@@ -6352,14 +6352,14 @@ var Slots = class extends Places {
     this.#movedAt = this.#engine.clock.now();
   }
   limitWait(fail) {
-    const { clock, limits: limits2 } = this.#engine;
+    const { clock: clock2, limits: limits2 } = this.#engine;
     const look = () => {
-      const leftMs = this.#movedAt + limits2.requestTimeoutMs - clock.now();
+      const leftMs = this.#movedAt + limits2.requestTimeoutMs - clock2.now();
       const limit = `all ${limits2.transfers} slots (sdk_attachments_max, the option transfers)`;
-      if (leftMs > 0) stop = clock.setTimer(leftMs, look);
+      if (leftMs > 0) stop = clock2.setTimer(leftMs, look);
       else fail(failure("request.overload", `transfers that make no progress hold ${limit}`));
     };
-    let stop = clock.setTimer(limits2.requestTimeoutMs, look);
+    let stop = clock2.setTimer(limits2.requestTimeoutMs, look);
     return () => stop();
   }
   leave() {
@@ -6436,17 +6436,17 @@ var Link = class {
   /** Returns the session, or dials until the request timeout. */
   async session(signal) {
     const { engine } = this;
-    const { clock } = engine;
-    const until3 = clock.now() + engine.limits.requestTimeoutMs;
+    const { clock: clock2 } = engine;
+    const until3 = clock2.now() + engine.limits.requestTimeoutMs;
     let cause;
     for (let attempt = 0; ; attempt++) {
       signal.throwIfAborted();
       if (this.#live !== void 0) return this.#live;
-      if (attempt > 1) await sleep(clock, engine.delay(retryBackoff, attempt - 2), signal);
-      if (clock.now() >= until3) throw stalled(cause);
+      if (attempt > 1) await sleep(clock2, engine.delay(retryBackoff, attempt - 2), signal);
+      if (clock2.now() >= until3) throw stalled(cause);
       try {
         if (this.#live === void 0) this.#dialing ??= this.#dial();
-        if (this.#dialing !== void 0) await atMost(clock, until3 - clock.now(), this.#dialing, signal);
+        if (this.#dialing !== void 0) await atMost(clock2, until3 - clock2.now(), this.#dialing, signal);
       } catch (error) {
         if (signal.aborted || codeOf(error) !== "conn.refused") throw error;
         cause = error;
@@ -6523,8 +6523,8 @@ function partOf({ name, route }, op) {
   return { ...op, name, subject: () => route };
 }
 function isResumable(error) {
-  const code = codeOf(error);
-  return code === "conn.lost" || code === "attachment.busy" || isUnsent(error);
+  const code2 = codeOf(error);
+  return code2 === "conn.lost" || code2 === "attachment.busy" || isUnsent(error);
 }
 var Flow = class {
   #transfer;
@@ -6556,13 +6556,13 @@ var Flow = class {
     return this.size > 0 && (this.#sent[0]?.result !== void 0 || this.#session.over !== void 0);
   }
   send(request2) {
-    const { clock } = this.#session.engine;
-    const sentAt = clock.now();
+    const { clock: clock2 } = this.#session.engine;
+    const sentAt = clock2.now();
     const sent = {
       request: request2,
       arrived: this.#session.exchange(this.#op, request2, void 0, withoutTimeout).then(
         (reply) => {
-          const window = clock.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
+          const window = clock2.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
           this.#window = Math.min(Math.max(window, windowMin), attachmentWindowMax);
           this.#transfer.slots?.noteProgress();
           sent.result = { reply };
@@ -6578,13 +6578,13 @@ var Flow = class {
   async next() {
     const { link: link2, signal, slots } = this.#transfer;
     const { engine } = link2;
-    const { clock, limits: limits2 } = engine;
-    const until3 = clock.now() + limits2.requestTimeoutMs;
+    const { clock: clock2, limits: limits2 } = engine;
+    const until3 = clock2.now() + limits2.requestTimeoutMs;
     for (let attempt = 0; ; attempt++) {
       const oldest2 = this.#sent[0];
       if (oldest2.result === void 0) {
         const { arrived } = oldest2;
-        await (this.#pipe ? orAbort(arrived, signal) : atMost(clock, limits2.requestTimeoutMs, arrived, signal));
+        await (this.#pipe ? orAbort(arrived, signal) : atMost(clock2, limits2.requestTimeoutMs, arrived, signal));
       }
       signal.throwIfAborted();
       const { result } = oldest2;
@@ -6597,8 +6597,8 @@ var Flow = class {
       const error = isUnsent(result.error) ? this.#session.over : result.error;
       if (this.#pipe) throw error;
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
-      if (clock.now() >= until3) throw stalled(error);
-      if (attempt > 0) await sleep(clock, engine.delay(retryBackoff, attempt - 1), signal);
+      if (clock2.now() >= until3) throw stalled(error);
+      if (attempt > 0) await sleep(clock2, engine.delay(retryBackoff, attempt - 1), signal);
       this.#session = await link2.session(signal);
       for (const { request: request2 } of this.#sent.splice(0)) this.send(request2);
     }
@@ -6942,8 +6942,8 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
     const tooLarge2 = error?.code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH";
     cause = tooLarge2 ? violation(frameTooLarge) : error;
   };
-  socket.onclose = ({ code, reason }) => {
-    cause ??= new Error(`the WebSocket was closed: ${code} ${reason}`.trimEnd());
+  socket.onclose = ({ code: code2, reason }) => {
+    cause ??= new Error(`the WebSocket was closed: ${code2} ${reason}`.trimEnd());
     open2.reject(cause);
     closed();
   };
@@ -7165,6 +7165,7 @@ var deadAddPath = "/v1/queues/dead/add";
 var deadDropPath = "/v1/queues/dead/drop";
 var deadRetryPath = "/v1/queues/dead/retry";
 var deadSearchPath = "/v1/queues/dead/search";
+var queueFailuresPath = "/v1/queues/failures";
 var queueFinishedPath = "/v1/queues/finished";
 var queueFlowPath = "/v1/queues/flow";
 var queueFlowRetryPath = "/v1/queues/flow/retry";
@@ -7259,9 +7260,9 @@ var idsInUrlMax = 500;
 var rowsMax = 1e4;
 var AdminError = class extends Error {
   code;
-  constructor(code, message2) {
+  constructor(code2, message2) {
     super(message2);
-    this.code = code;
+    this.code = code2;
   }
 };
 function address(path) {
@@ -7399,8 +7400,8 @@ var Connection = class {
     if (response.ok) return response.json();
     if (response.status === 401 && token === this.#tokens.admin) this.#rejected(token);
     const failure2 = await response.json().catch(() => ({}));
-    const { code = "", message: message2 = `the admin listener answers with the status ${response.status}` } = failure2.error ?? {};
-    throw new AdminError(code, message2);
+    const { code: code2 = "", message: message2 = `the admin listener answers with the status ${response.status}` } = failure2.error ?? {};
+    throw new AdminError(code2, message2);
   }
   /** Forgets an admin token that the broker has rejected, and asks for one. */
   #rejected(token) {
@@ -8170,7 +8171,7 @@ function viewer(title, base64, subject) {
   return element("div", { class: "viewer" }, element("div", {}, heading, choices), shown);
 }
 function drawDetail(detail) {
-  const { title, badge: badge2, actions = [], error, section, facts, headers = [], contents } = detail;
+  const { title, badge: badge2, actions = [], error, sections = [], facts, headers = [], contents } = detail;
   const top = element("div", { class: "top" }, element("h3", {}, title), badge2 ?? "");
   const parts = [top, element("div", { class: "fields actions" }, ...actions)];
   if (error) {
@@ -8178,8 +8179,7 @@ function drawDetail(detail) {
       element("div", { class: "error" }, element("h4", {}, "Last error"), element("p", {}, printableLines(error)))
     );
   }
-  if (section) parts.push(section);
-  parts.push(factList(facts));
+  parts.push(...sections, factList(facts));
   if (headers.length > 0) {
     parts.push(element("div", { class: "headers" }, element("h4", {}, "Headers"), factList(headers)));
   }
@@ -8952,6 +8952,84 @@ var ContentView = class extends View {
   }
 };
 
+// src/views/failures.ts
+var failuresKept = 5;
+function hasFailed(job) {
+  return job.attempts > 0 || job.last_error !== "";
+}
+function workerOf({ service, address: address2 }) {
+  return printable2(service && address2 ? `${service} at ${address2}` : service || address2 || "");
+}
+function drawFailure(failure2, open2) {
+  const { attempt, failed_at, reason, causes: causes2, trace } = failure2;
+  const worker = workerOf(failure2);
+  const part = (title, text) => text ? [element("h5", {}, title), element("pre", {}, printableLines(text))] : [];
+  const details = element(
+    "details",
+    { "data-failure": `${attempt} ${failed_at}` },
+    element("summary", {}, element("b", {}, `Attempt ${attempt}`), " ", printable2(reason)),
+    element("p", { class: "note" }, moment(failed_at), worker && `, on ${worker}`),
+    ...part("Caused by", causes2),
+    ...part("Stack trace", trace)
+  );
+  details.open = open2;
+  return details;
+}
+var FailureSection = class {
+  element = element("div", { class: "failures", hidden: "" });
+  /** Those of the last update, the oldest first. */
+  failures = [];
+  #connection;
+  #refresh;
+  #job;
+  #drawn = "";
+  /** Refresh has the view call update soon. */
+  constructor(connection2, refresh) {
+    this.#connection = connection2;
+    this.#refresh = refresh;
+  }
+  clear() {
+    this.#job = void 0;
+    this.#draw([]);
+  }
+  /** Returns the section for a job. The next update fills it, or hides it if the job has no failures. */
+  of(route, id) {
+    if (this.#job?.id !== id || this.#job.route !== route) {
+      this.clear();
+      this.#job = { route, id };
+      this.#refresh();
+    }
+    return this.element;
+  }
+  async update(family, signal) {
+    const job = this.#job;
+    if (job === void 0 || !this.element.isConnected) return;
+    try {
+      const answer = await this.#connection.get(queueFailuresPath, { ...job, family }, signal);
+      if (job === this.#job) this.#draw(answer.failures);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (job !== this.#job || error instanceof AdminError && error.code === "path.unknown") return;
+      this.#drawn = "";
+      this.element.hidden = false;
+      this.element.replaceChildren(element("p", { class: "note" }, `Its failures cannot be shown: ${explain(error)}.`));
+    }
+  }
+  #draw(failures) {
+    const drawn = JSON.stringify(failures);
+    if (drawn === this.#drawn) return;
+    [this.#drawn, this.failures] = [drawn, failures];
+    const opened = [...this.element.querySelectorAll("details[open]")].map((one) => one.dataset.failure);
+    const isOpen = (one) => opened.length === 0 ? one === failures.at(-1) : opened.includes(`${one.attempt} ${one.failed_at}`);
+    const which = failures.length < failuresKept ? "" : element("span", {}, "the latest four and the first");
+    this.element.hidden = failures.length === 0;
+    this.element.replaceChildren(
+      element("h4", {}, "Failures ", which),
+      ...failures.map((one) => drawFailure(one, isOpen(one))).reverse()
+    );
+  }
+};
+
 // src/confirm.ts
 function confirm2({ title, text, verb, destroys, field }) {
   const dialog = find2("#confirm");
@@ -9123,8 +9201,8 @@ function remarks(answer) {
 }
 
 // src/views/flow_parts.ts
-function flowLink({ family }, { route, id }, step = "") {
-  return link("flow", { route, id, family, step });
+function flowLink({ family, timeline }, { route, id }, step = "") {
+  return link("flow", { route, id, family, step, show: timeline ? "timeline" : "" });
 }
 function inQueue({ state }) {
   return state !== "completed" && state !== "cancelled" && state !== "unknown";
@@ -9191,14 +9269,14 @@ var FlowActions = class {
     this.#connection = connection2;
     this.#changed = changed2;
   }
-  async load(query, signal) {
-    const flow2 = await this.#connection.get(queueFlowPath, query, signal).catch((error) => {
+  async load(query, signal, timeline = false) {
+    const flow2 = await this.#connection.get(queueFlowPath, { ...query, values: timeline ? "true" : "" }, signal).catch((error) => {
       const older = error instanceof AdminError && error.code === "path.unknown";
       throw older ? new Error("the cluster's leader runs a release without flows") : error;
     });
     const chosen = flow2.jobs.find(({ id }) => BigInt(id) === BigInt(query.id));
     if (chosen === void 0) throw new Error("the answer lacks the job");
-    return { family: query.family, flow: flow2, chosen, step: query.step };
+    return { family: query.family, flow: flow2, chosen, step: query.step, timeline };
   }
   /** Returns the button, or the empty string if there is nothing to retry. */
   retryButton() {
@@ -9335,12 +9413,13 @@ var FlowSection = class {
     this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element("a", { href: flowLink(shown, chosen) }, "Show the flow");
+    const timeline = element("a", { href: flowLink({ ...shown, timeline: true }, chosen) }, "Show the timeline");
     const failing = shown.flow.jobs.filter((job) => job.failing && job !== chosen);
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
       element("h4", {}, "Flow"),
-      element("div", { class: "fields" }, this.#actions.retryButton(), this.#actions.signalButton(), picture),
+      element("div", { class: "fields" }, this.#actions.retryButton(), this.#actions.signalButton(), picture, timeline),
       ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element("p", { class: "note" }, `The flow also shows ${counted(earlier, "earlier step")}.`) : "",
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),
@@ -9544,6 +9623,7 @@ var finished = {
   ]
 };
 var FinishedView = class extends ContentView {
+  #failures = new FailureSection(this.connection, () => this.refresh());
   #flowSection = new FlowSection(this.connection, () => this.refresh());
   #text = find2("[name=search]", this.panel);
   #search = this.#newSearch();
@@ -9559,6 +9639,7 @@ var FinishedView = class extends ContentView {
   }
   clear() {
     super.clear();
+    this.#failures.clear();
     this.#flowSection.clear();
     this.#search = this.#newSearch();
     if (document.activeElement !== this.#text) this.#text.value = this.get("search");
@@ -9575,13 +9656,14 @@ var FinishedView = class extends ContentView {
   async prepare(family, signal) {
     const queue2 = { route: this.get("route"), family: this.get("family"), search: this.get("search") };
     find2(".other-jobs", this.panel).href = link("jobs", queue2);
-    await this.#flowSection.update(family, signal);
+    await Promise.all([this.#failures.update(family, signal), this.#flowSection.update(family, signal)]);
     return {};
   }
   describe(job) {
     const detail = finishedDetail(job);
-    const section = this.#flowSection.of(this.get("route"), job.id);
-    return { ...detail, section, facts: [["Outcome", `It ${outcome(job)}.`], ...detail.facts] };
+    const parts = [this.#flowSection, ...hasFailed(job) ? [this.#failures] : []];
+    const sections = parts.map((section) => section.of(this.get("route"), job.id));
+    return { ...detail, sections, facts: [["Outcome", `It ${outcome(job)}.`], ...detail.facts] };
   }
 };
 
@@ -9686,14 +9768,90 @@ function revealChosen(frame) {
   );
 }
 
+// src/views/timeline.ts
+var clock = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
+function elapsed(ms) {
+  return ms < 12e4 ? latency(ms / 1e3) : duration(ms / 1e3);
+}
+function code(base64, size2) {
+  return base64 ? element("code", {}, preview(fromBase64(base64), size2)) : "";
+}
+function stepJobs(shown, step) {
+  const lines = shown.flow.jobs.filter(({ id }) => step.jobs.includes(id)).map((job) => {
+    const error = job.failing || job.state === "dead" ? printable2(job.last_error ?? "") : "";
+    return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), error && `: ${error}`);
+  });
+  const hidden2 = step.job_count - lines.length;
+  const more = element("a", { href: flowLink(shown, shown.chosen, step.name) }, counted(hidden2, "more job"));
+  return hidden2 > 0 ? [...lines, element("p", {}, more)] : lines;
+}
+function stepEvent(shown, step, at) {
+  const current = step.name === shown.step;
+  const href = flowLink(shown, shown.chosen, current ? "" : step.name);
+  const said = step.failure ? printable2(step.failure) : code(step.value, step.value_size) || stepText(step);
+  return {
+    at,
+    endMs: step.state === "open" ? Infinity : void 0,
+    look: step.has_failure || step.state === "broken" ? "bad" : step.state === "open" ? "wait" : "good",
+    title: element("a", { href, "aria-current": String(current) }, printable2(step.name)),
+    details: [element("p", {}, said), ...stepJobs(shown, step)]
+  };
+}
+function failureEvent(failure2) {
+  const [worker, [cause]] = [workerOf(failure2), (failure2.causes ?? "").split("\n")];
+  const about = [cause && `caused by ${printable2(cause)}`, worker && `on ${worker}`].filter(Boolean).join(", ");
+  return {
+    at: failure2.failed_at,
+    look: "bad",
+    title: `Attempt ${failure2.attempt} failed`,
+    details: [element("p", {}, printable2(failure2.reason)), element("p", { class: "note" }, about)]
+  };
+}
+function ending({ state, finished_at: at, result, result_size, last_error }) {
+  if (at === void 0) return [];
+  if (state === "dead") return [{ at, look: "bad", title: "Became a dead letter", details: [printable2(last_error)] }];
+  if (state === "cancelled") return [{ at, look: "plain", title: "Cancelled", details: [] }];
+  return [{ at, look: "good", title: "Completed", details: [code(result, result_size)] }];
+}
+function eventsOf(shown, record2, failures) {
+  const sent = record2.sent_at ? [{ at: record2.sent_at, look: "plain", title: "Sent", details: [] }] : [];
+  const steps = shown.chosen.steps.flatMap((step) => step.created_at ? stepEvent(shown, step, step.created_at) : []);
+  const between = [...steps, ...failures.map(failureEvent)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  return [...sent, ...between, ...ending(record2)];
+}
+function drawEvent({ at, endMs, look, title, details }, firstMs, lastMs) {
+  const ms = Date.parse(at);
+  const share2 = (time) => (Math.min((time - firstMs) / (lastMs - firstMs || 1), 1) || 0).toFixed(3);
+  const bar = element("span", { class: "span", "data-tone": look });
+  bar.style.setProperty("--from", share2(ms));
+  bar.style.setProperty("--to", share2(endMs ?? ms));
+  const took = endMs !== void 0 && endMs !== Infinity ? element("small", {}, `took ${elapsed(endMs - ms)}`) : "";
+  const since = element("small", {}, `+${elapsed(Math.max(ms - firstMs, 0))}`);
+  return element(
+    "li",
+    {},
+    element("time", { datetime: at, title: moment(at) }, clock.format(ms), " ", since),
+    bar,
+    element("b", {}, title, " ", took),
+    element("div", {}, ...details)
+  );
+}
+function drawTimeline(frame, shown, record2, failures) {
+  const events = eventsOf(shown, record2, failures);
+  const times2 = events.flatMap(({ at, endMs }) => [Date.parse(at), endMs ?? Infinity]).filter(Number.isFinite);
+  const [firstMs, lastMs] = [Math.min(...times2), Math.max(...times2)];
+  redraw(frame, element("ol", { class: "timeline" }, ...events.map((event) => drawEvent(event, firstMs, lastMs))));
+}
+
 // src/views/flow.ts
 var pollMs5 = 1e3;
 var failingListed = 5;
-function summary({ flow: flow2, chosen }) {
+function summary({ flow: flow2, chosen, timeline }) {
   if (chosen.state === "unknown") return "This job has ended without a record, or has never existed.";
   if (flow2.job_count === 1 && chosen.step_count === 0) {
     return inQueue(chosen) ? "This job has no steps, and no job waits for it." : "This job has ended, and its steps are deleted.";
   }
+  if (timeline) return "Choose a step to see all of its value, or a job to see its own timeline.";
   const all = `${flow2.partial ? "at least " : ""}${counted(flow2.job_count, "job")}`;
   const rest = flow2.jobs.length < flow2.job_count ? " Choose a job or a step to see more around it." : "";
   const partial = flow2.partial ? " The flow is too large to examine in full." : "";
@@ -9714,12 +9872,21 @@ var FlowView = class extends View {
     "aria-label": "The jobs and steps of the flow"
   });
   #breakage = find2(".breakage", this.panel);
-  #inspector;
+  #forms = [...this.panel.querySelectorAll(".choices button")];
+  #details = element("div", { class: "flow-details" });
+  #failures = new FailureSection(this.connection, () => {
+  });
   #actions = new FlowActions(this.connection, () => this.refresh());
   constructor(connection2) {
     super("flow", connection2, "queues");
     this.panel.append(find2("#content").content.cloneNode(true));
-    this.#inspector = find2(".inspector", this.panel);
+    find2(".inspector", this.panel).append(this.#details, this.#failures.element);
+    for (const form of this.#forms) {
+      form.addEventListener("click", () => {
+        this.set("show", form.value);
+        this.restart();
+      });
+    }
     find2(".main", this.panel).prepend(this.#frame);
     setText(find2(".locked h3", this.panel), "Flows need the admin token");
     find2("[name=unlock]", this.panel).addEventListener("click", () => connection2.unlock());
@@ -9729,26 +9896,41 @@ var FlowView = class extends View {
     if (!this.#movesWithinPicture()) this.#clear();
     this.#actions.shown = void 0;
     setText(find2(".subject", this.panel), `Flow of job ${printable2(query.id)}`);
+    for (const form of this.#forms) form.setAttribute("aria-pressed", String(form.value === this.get("show")));
     return this.poll(signal, pollMs5, async () => {
       this.panel.dataset.lock = await this.connection.lock(signal);
       if (this.panel.dataset.lock !== "open") this.#clear();
-      else this.#draw(await this.#actions.load({ ...query, family: await this.family(signal) }, signal));
+      else await this.#update(query, signal);
       return "";
     });
+  }
+  async #update({ route, id, step }, signal) {
+    const [family, timeline] = [await this.family(signal), this.get("show") === "timeline"];
+    this.#failures.of(route, id);
+    const [shown, record2] = await Promise.all([
+      this.#actions.load({ family, route, id, step }, signal, timeline),
+      timeline && this.connection.get(queueJobPath, { family, route, id, recent: "true" }, signal),
+      this.#failures.update(family, signal)
+    ]);
+    const first = this.#actions.shown === void 0;
+    this.#draw(shown);
+    if (record2) return drawTimeline(this.#frame, shown, record2, this.#failures.failures);
+    drawPicture(this.#frame, shown);
+    if (first) revealChosen(this.#frame);
   }
   /** Whether the settings choose another job or step of the picture, which then keeps its focus and position. */
   #movesWithinPicture() {
     const [before, id] = [this.#actions.shown, this.get("id")];
-    if (before?.family !== this.get("family")) return false;
+    if (before?.family !== this.get("family") || before.timeline !== (this.get("show") === "timeline")) return false;
     return before.chosen.id === id ? before.step !== this.get("step") : before.flow.jobs.some((job) => job.id === id);
   }
   #clear() {
-    for (const part of [this.#frame, this.#breakage, this.#inspector, find2(".foot span", this.panel)])
+    for (const part of [this.#frame, this.#breakage, this.#details, find2(".foot span", this.panel)])
       part.replaceChildren();
+    this.#failures.clear();
   }
   #draw(shown) {
     const { flow: flow2 } = shown;
-    const first = this.#actions.shown === void 0;
     this.#actions.shown = shown;
     const figures = { Jobs: flow2.job_count, Completed: flow2.completed, Suspended: flow2.suspended, Dead: flow2.dead };
     for (const [title, n] of Object.entries(figures)) {
@@ -9756,9 +9938,7 @@ var FlowView = class extends View {
     }
     setText(find2(".foot span", this.panel), summary(shown));
     redraw(this.#breakage, ...this.#causes(shown), ...failingJobs(shown));
-    redraw(this.#inspector, ...drawDetail(this.#detail(shown)));
-    drawPicture(this.#frame, shown);
-    if (first) revealChosen(this.#frame);
+    redraw(this.#details, ...drawDetail(this.#detail(shown)));
   }
   #causes(shown) {
     const { jobs: jobs2, dead_causes, cancelled_causes } = shown.flow;
@@ -9777,7 +9957,7 @@ var FlowView = class extends View {
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [element("div", { class: "fields" }, ...buttons, open2)] : [],
+      actions: inQueue(chosen) ? [...buttons, open2].filter((one) => typeof one !== "string") : [],
       error: chosen.last_error ?? "",
       facts: [
         ["Queue", chosen.route],
@@ -10348,6 +10528,7 @@ var JobsView = class extends ContentView {
   #text = find2("[name=search]", this.panel);
   #causes = new Causes(find2(".causes", this.panel), (cause) => this.#chooseCause(cause));
   #selection;
+  #failures = new FailureSection(this.connection, () => this.refresh());
   #flowSection = new FlowSection(this.connection, () => this.refresh());
   #waits = element("div", { class: "job-waits" });
   #search = this.#newSearch();
@@ -10398,6 +10579,7 @@ var JobsView = class extends ContentView {
   }
   clear() {
     super.clear();
+    this.#failures.clear();
     this.#flowSection.clear();
     this.#search = this.#newSearch();
     this.#causes.show([], "");
@@ -10446,7 +10628,7 @@ var JobsView = class extends ContentView {
     this.#queue = queue2 && { ...queue2, ...flow(queue2, before, seconds) };
     this.#showQueue(state);
     await this.#showGroups(family, signal);
-    await this.#flowSection.update(family, signal);
+    await Promise.all([this.#failures.update(family, signal), this.#flowSection.update(family, signal)]);
     return { state };
   }
   async #showGroups(family, signal) {
@@ -10519,10 +10701,11 @@ var JobsView = class extends ContentView {
     }
     if (job.held_slot)
       facts.push(["Worker", "Its session has ended. The job holds its slot until its reservation expires."]);
+    const sections = [...hasFailed(job) ? [this.#failures] : [], ...job.in_flow ? [this.#flowSection] : []];
     return {
       title: `Job ${job.id}`,
       badge: jobBadge(job),
-      section: job.in_flow ? this.#flowSection.of(this.get("route"), job.id) : void 0,
+      sections: sections.map((section) => section.of(this.get("route"), job.id)),
       actions: this.#actions(job),
       error: job.last_error,
       facts,
@@ -10993,7 +11176,7 @@ var Publisher = class {
   /** Waits for the publishes that have begun, those in line included, and takes the refusals (N-13). */
   async flush(signal) {
     signal?.throwIfAborted();
-    const { closed, clock, limits: limits2 } = this.#engine;
+    const { closed, clock: clock2, limits: limits2 } = this.#engine;
     if (closed !== void 0) throw closed;
     const reported = this.#reported;
     let done = false;
@@ -11001,7 +11184,7 @@ var Publisher = class {
       await this.#window.confirm("published");
       done = true;
     });
-    await atMost(clock, limits2.requestTimeoutMs, confirming, signal);
+    await atMost(clock2, limits2.requestTimeoutMs, confirming, signal);
     if (!done) throw failure("request.timeout", "no reply in time");
     if (this.#window.losses === reported) return this.#refusals.splice(0);
     this.#reported = this.#window.losses;
@@ -11011,13 +11194,13 @@ var Publisher = class {
   received(_session, _type, value) {
     const refusal = decodeRefusal(value);
     if (refusal === void 0) throw violation("the refusal of a notice");
-    const { code, text } = refused(noticePublish, refusal);
+    const { code: code2, text } = refused(noticePublish, refusal);
     const at = text.indexOf(`: ${noticeRoutes.scheme}://`);
     const route = at < 0 ? "" : text.slice(at + ": ".length);
     const all = this.#refusals;
-    const entry = all.find((other) => other.route === route && other.code === code) ?? all[sdkRefusalsMax];
+    const entry = all.find((other) => other.route === route && other.code === code2) ?? all[sdkRefusalsMax];
     if (entry !== void 0) entry.count++;
-    else all.push({ route: all.length < sdkRefusalsMax ? route : "", code, count: 1 });
+    else all.push({ route: all.length < sdkRefusalsMax ? route : "", code: code2, count: 1 });
     return true;
   }
 };

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { Client } from 'sdk/browser.js';
+import { QueueOutcome, queueSettle, queueTake } from 'sdk/gen/queue.js';
 import { queue } from 'sdk/queue.js';
 import { eventually, expectAccessibleTwice, launch, rows, text } from './harness.js';
 import { change, mail, press, startOpen, unlock } from './operator.js';
@@ -15,6 +17,22 @@ const payments = 'queue://acme/jobs/payments';
 const taking = { reservationMs: hourMs, waitMs: 60_000 };
 const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).first().press('Enter');
 const search = (page: Page, wanted: string) => page.getByRole('textbox', { name: 'Search' }).fill(wanted);
+
+const markup = '<img src=x onerror=alert(1)>';
+
+/** Fails the next job with causes and a trace, and has it wait for a time. */
+async function failNext(client: Client, route: string, reason: string, delayMs: number): Promise<void> {
+  const take = { selector: route, reservation: 3600n, batch: 1, wait: 60n, settles: true };
+  const [job] = (await client.engine.exchange(queueTake, take)).deliveries;
+  assert.ok(job);
+  const { messageId, token, sentAt } = job;
+  const [causes, trace] = [`<b>refused\ndb:5432`, `at charge (pay.js:12)\n  at ${markup}\u202e`];
+  const failure = { outcome: QueueOutcome.retry, delay: BigInt(delayMs), reason, causes, trace };
+  await client.engine.exchange(queueSettle, { route, settlements: [{ messageId, token, sentAt, ...failure }] });
+}
+
+const markupElements = (page: Page) =>
+  page.locator(':is(.inspector, .timeline) :is(img, i, pre b, code b, p b)').count();
 
 test('a search finds a job beyond the first page, and a finished one by its key', async (t) => {
   const world = await startOpen(t);
@@ -56,8 +74,8 @@ test('a leader without the search still lists jobs, and searches dead letters', 
 
 test('order 5217 is found among 300 suspended flows, and its failing child is repaired', async (t) => {
   const world = await startOpen(t);
-  const jobs = queue(await world.client());
-  await jobs.configure(payments, { firstBackoffMs: hourMs, longestBackoffMs: hourMs });
+  const client = await world.client({ serviceName: '<i>billing' });
+  const jobs = queue(client);
   await jobs.sendMany(
     orders,
     Array.from({ length: 300 }, (_, i) => ({ body: `{"order":${5000 + i}}` })),
@@ -70,11 +88,15 @@ test('order 5217 is found among 300 suspended flows, and its failing child is re
       suspended++;
     }
   }
-  await (await jobs.receive(payments, taking))[0]?.retry('<i>charge failed');
+  for (const delayMs of [0, 0, 0, 0, 0, hourMs]) await failNext(client, payments, '<i>charge failed', delayMs);
 
   const page = await world.open(browser, `#/jobs?route=${payments}&after=516`);
   await unlock(page);
   await eventually(() => rows(page, '#jobs', 'id', 'job-state'), /^517 delayed,518 failing,519 delayed/);
+  await search(page, 'DB:5432');
+  await eventually(() => rows(page, '#jobs', 'id'), ['518']);
+  await page.getByRole('gridcell', { name: 'failing', exact: true }).click();
+  await eventually(text(page, '#jobs .failures details[open]'), /^Attempt 6 .*at charge \(pay\.js:12\)/s);
   await page.evaluate((hash) => location.assign(hash), `#/jobs?route=${orders}`);
   await search(page, '5217');
   await eventually(() => rows(page, '#jobs', 'id', 'job-state', 'why'), ['218 suspended waits for pay']);
@@ -82,10 +104,47 @@ test('order 5217 is found among 300 suspended flows, and its failing child is re
   await follow(page, 'job 518 in');
   await eventually(() => page.locator('.flow-job .badge').allTextContents(), ['suspended', 'failing']);
   await eventually(text(page, '.breakage h3'), '1 job is failing, and will be tried again');
+  const attempts = () => page.locator('#flow summary b').allTextContents();
+  await eventually(attempts, ['Attempt 6', 'Attempt 5', 'Attempt 4', 'Attempt 3', 'Attempt 1']);
+  await eventually(text(page, '#flow details[open] .note'), /, on <i>billing at 127\.0\.0\.1:\d+$/);
+  assert.deepEqual(await page.locator('#flow details[open] pre').allTextContents(), [
+    '<b>refused\ndb:5432',
+    `at charge (pay.js:12)\n  at ${markup}\\u{202e}`,
+  ]);
+  assert.equal(await markupElements(page), 0);
   await expectAccessibleTwice(page);
 
   await change(page, 'Run job now', 'Run job 518 now?');
   await (await jobs.receive(payments, taking))[0]?.complete();
   assert.equal((await jobs.receive(orders, taking))[0]?.id, 218n);
   assert.deepEqual(world.changes.splice(0), [`/v1/queues/run?ids=518&family=1&route=${payments}`]);
+});
+
+test('a timeline has each step with its value, each failed attempt and each child', async (t) => {
+  const world = await startOpen(t);
+  const client = await world.client();
+  const jobs = queue(client);
+  await jobs.send(orders, 'order');
+  await jobs.setStep(orders, 1n, '<i>reserve', markup);
+  await failNext(client, orders, '<i>no carrier', 0);
+  const [order] = await jobs.receive(orders, taking);
+  assert.ok(order);
+  await jobs.sendMany(payments, [{ body: 'a' }, { body: 'b' }], { parent: order.asParent('pay') });
+  await assert.rejects(order.wait('pay'), { code: 'job.suspended' });
+  await (await jobs.receive(payments, taking))[0]?.complete();
+
+  const page = await world.open(browser, `#/jobs?route=${orders}`);
+  await unlock(page);
+  await follow(page, 'Show the timeline');
+  const timeline = text(page, '.timeline');
+  await eventually(timeline, /Sent.*<i>reserve\s+<img src=x.*Attempt 1 failed\s+<i>no carrier\s+caused by <b>refused/s);
+  await eventually(timeline, /reserve.*pay\s+1 of 2 done\s+completed job 2 in.*ready job 3 in/s);
+  await follow(page, '<i>reserve');
+  await eventually(text(page, '#flow .viewer pre'), markup);
+  assert.equal(await markupElements(page), 0);
+  await expectAccessibleTwice(page);
+  await press(page, 'Picture');
+  await eventually(() => page.locator('.flow-job').count(), 3);
+  await press(page, 'Lock');
+  await eventually(async () => /onerror|no carrier/.test(await page.content()), false);
 });

@@ -1564,7 +1564,7 @@ type QueueMessage struct {
 	Progress string `json:"progress,omitempty"`
 	// True if it is reserved although its worker's session has ended.
 	HeldSlot bool `json:"held_slot,omitempty"`
-	// Only in a search: its last error with # in place of numbers and IDs.
+	// Only in a search: its last error and that error's causes, with # in place of numbers and IDs.
 	ErrorPattern string `json:"error_pattern,omitempty"`
 	// True if it has steps, or belongs to a step of another job.
 	InFlow bool `json:"in_flow,omitempty"`

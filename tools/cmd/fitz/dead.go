@@ -138,6 +138,9 @@ func deadObject(m adminapi.DeadLetter) map[string]any {
 	if m.Superseded {
 		object["superseded"] = true
 	}
+	if m.Causes != "" {
+		object["causes"] = m.Causes
+	}
 	return object
 }
 
@@ -147,7 +150,8 @@ type deadLsCmd struct {
 
 // Help is the long help text.
 func (*deadLsCmd) Help() string {
-	return "A last column, GROUP, appears if a dead letter has one. " + supersededHelp + "\n" + deadHelp
+	return `The reason is followed by its causes; "fitz queue get" shows the stack trace.` +
+		"\nA last column, GROUP, appears if a dead letter has one. " + supersededHelp + "\n" + deadHelp
 }
 
 // Run lists dead letters.
@@ -166,7 +170,7 @@ func (c *deadLsCmd) Run(a *app) error {
 				superseded[m.Route] = append(superseded[m.Route], m.ID)
 			}
 			return t.addNoted(object, "GROUP", m.Group, m.Route, m.ID, m.Attempts, m.DueAt,
-				sizeWithAttachment(object, size, m.HasAttachment, m.AttachmentSize), m.Reason)
+				sizeWithAttachment(object, size, m.HasAttachment, m.AttachmentSize), withCauses(m.Reason, m.Causes))
 		})
 		if err := t.end(err); err != nil {
 			return err

@@ -24,6 +24,14 @@ func (f *facts) line(name string, value any) {
 	f.rows = append(f.rows, []string{strings.ReplaceAll(name, "_", " "), display.Text(fmt.Sprint(value))})
 }
 
+// lines adds a text of any number of lines, with the name before the first.
+func (f *facts) lines(name, text string) {
+	for line := range strings.Lines(text) {
+		f.line(name, strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
+		name = ""
+	}
+}
+
 func (f *facts) print(a *app) error {
 	return a.printEither(f.object, strings.Join(display.Table(f.rows), "\n"))
 }

@@ -31,7 +31,8 @@ for its own or its queue's --keep-finished, and while it is among the family's l
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
-The command needs await or write permission on the queue, and shows steps only with consume permission.`
+A job that has failed shows its first failure and the latest four, each with its worker, causes and stack trace.
+The command needs await or write permission on the queue, and shows steps and failures only with consume permission.`
 
 // show prints a record.
 func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r fitz.QueueJobRecord) error {
@@ -68,6 +69,9 @@ func (j *jobArgs) show(ctx context.Context, a *app, queue *fitz.QueueClient, r f
 		f.line("result", j.Output.Encoding.word(string(r.Result)))
 	}
 	if err := j.addFlow(ctx, a, queue, &f, r); err != nil {
+		return err
+	}
+	if err := j.addFailures(ctx, queue, &f, r); err != nil {
 		return err
 	}
 	return f.print(a)

@@ -23,9 +23,9 @@ type queueSearchCmd struct {
 
 // Help is the long help text.
 func (*queueSearchCmd) Help() string {
-	return `It searches a job's body, headers, group, unique key, last error and awaited step. Large bodies are not searched, and
-standard error says how many there were. Unfinished jobs and dead letters come first, oldest first, and then finished jobs
-that have a record, newest first. A job that finishes meanwhile may be listed twice.
+	return `It searches a job's body, headers, group, unique key, awaited step, and last error with its causes. Large bodies are not
+searched, and standard error says how many there were. Unfinished jobs and dead letters come first, oldest first, and then
+finished jobs that have a record, newest first. A job that finishes meanwhile may be listed twice.
 
 A job is shown as failing while it waits for its next attempt after a failure. --state and --json call it delayed.
 --json adds times, headers and the first 200 bytes of the body. The exit code is 1 if no job matches.
@@ -130,6 +130,7 @@ func (c *queueSearchCmd) unfinishedMatch(m adminapi.QueueMessage) match {
 		ID: m.ID, State: state, Attempts: m.Attempts, SentAt: m.SentAt, Group: m.Group, Unique: m.Unique,
 		Priority: m.Priority, LastError: m.LastError,
 	})
+	addIfSet(&f, "causes", m.Causes)
 	addIfSet(&f, "ready_at", m.ReadyAt)
 	addIfSet(&f, "awaited_step", m.AwaitedStep)
 	addIfSet(&f, "superseded", m.Superseded)
@@ -146,5 +147,5 @@ func (c *queueSearchCmd) unfinishedMatch(m adminapi.QueueMessage) match {
 	case state == adminapi.QueueMessageStateBlocked && m.AwaitedStep != "":
 		state = "suspended"
 	}
-	return match{m.ID, state, m.Group, m.Unique, m.AwaitedStep, m.LastError, m.Attempts, f.object}
+	return match{m.ID, state, m.Group, m.Unique, m.AwaitedStep, withCauses(m.LastError, m.Causes), m.Attempts, f.object}
 }

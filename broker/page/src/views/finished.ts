@@ -8,6 +8,7 @@ import { count, counted, instant, moment, printable } from '../format.js';
 import { type Answers, queueFinishedPath } from '../gen/admin.js';
 import type { Detail, Fact } from '../inspector.js';
 import { link } from '../view.js';
+import { FailureSection, hasFailed } from './failures.js';
 import { FlowSection } from './flow_section.js';
 import { JobSearch, unsearched } from './search.js';
 import { stateBadge } from './states.js';
@@ -90,6 +91,7 @@ const finished: Content<Job> = {
 };
 
 export class FinishedView extends ContentView<Job> {
+  readonly #failures = new FailureSection(this.connection, () => this.refresh());
   readonly #flowSection = new FlowSection(this.connection, () => this.refresh());
   readonly #text = find<HTMLInputElement>('[name=search]', this.panel);
   #search = this.#newSearch();
@@ -108,6 +110,7 @@ export class FinishedView extends ContentView<Job> {
 
   protected override clear(): void {
     super.clear();
+    this.#failures.clear();
     this.#flowSection.clear();
     this.#search = this.#newSearch();
     if (document.activeElement !== this.#text) this.#text.value = this.get('search');
@@ -127,13 +130,14 @@ export class FinishedView extends ContentView<Job> {
   protected override async prepare(family: string, signal: AbortSignal): Promise<Query> {
     const queue = { route: this.get('route'), family: this.get('family'), search: this.get('search') };
     find<HTMLAnchorElement>('.other-jobs', this.panel).href = link('jobs', queue);
-    await this.#flowSection.update(family, signal);
+    await Promise.all([this.#failures.update(family, signal), this.#flowSection.update(family, signal)]);
     return {};
   }
 
   protected describe(job: Job): Detail {
     const detail = finishedDetail(job);
-    const section = this.#flowSection.of(this.get('route'), job.id);
-    return { ...detail, section, facts: [['Outcome', `It ${outcome(job)}.`], ...detail.facts] };
+    const parts = [this.#flowSection, ...(hasFailed(job) ? [this.#failures] : [])];
+    const sections = parts.map((section) => section.of(this.get('route'), job.id));
+    return { ...detail, sections, facts: [['Outcome', `It ${outcome(job)}.`], ...detail.facts] };
   }
 }

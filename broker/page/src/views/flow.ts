@@ -1,26 +1,30 @@
-// The flow of one job: its picture, what broke it, and the chosen job's details.
+// The flow of one job: its picture or the job's timeline, what broke it, and the chosen job's details.
 import type { Connection } from '../connection.js';
 import { element, find, redraw, setText } from '../dom.js';
 import { count, counted, printable } from '../format.js';
+import { type Answers, queueJobPath } from '../gen/admin.js';
 import { type Detail, drawDetail } from '../inspector.js';
 import { View } from '../view.js';
+import { FailureSection } from './failures.js';
 import { FlowActions } from './flow_actions.js';
 import { failedJobLine, inQueue, queueLink, type Shown } from './flow_parts.js';
 import { drawPicture, revealChosen } from './flow_picture.js';
 import { relations } from './flow_section.js';
 import { jobBadge } from './states.js';
+import { drawTimeline } from './timeline.js';
 
 const pollMs = 1000;
 const failingListed = 5;
 
 /** Says what the picture leaves out, and how to read it. */
-function summary({ flow, chosen }: Shown): string {
+function summary({ flow, chosen, timeline }: Shown): string {
   if (chosen.state === 'unknown') return 'This job has ended without a record, or has never existed.';
   if (flow.job_count === 1 && chosen.step_count === 0) {
     return inQueue(chosen)
       ? 'This job has no steps, and no job waits for it.'
       : 'This job has ended, and its steps are deleted.';
   }
+  if (timeline) return 'Choose a step to see all of its value, or a job to see its own timeline.';
   const all = `${flow.partial ? 'at least ' : ''}${counted(flow.job_count, 'job')}`;
   const rest = flow.jobs.length < flow.job_count ? ' Choose a job or a step to see more around it.' : '';
   const partial = flow.partial ? ' The flow is too large to examine in full.' : '';
@@ -43,13 +47,21 @@ export class FlowView extends View {
     'aria-label': 'The jobs and steps of the flow',
   });
   readonly #breakage = find('.breakage', this.panel);
-  readonly #inspector: HTMLElement;
+  readonly #forms = [...this.panel.querySelectorAll<HTMLButtonElement>('.choices button')];
+  readonly #details = element('div', { class: 'flow-details' });
+  readonly #failures = new FailureSection(this.connection, () => {});
   readonly #actions = new FlowActions(this.connection, () => this.refresh());
 
   constructor(connection: Connection) {
     super('flow', connection, 'queues');
     this.panel.append(find<HTMLTemplateElement>('#content').content.cloneNode(true));
-    this.#inspector = find('.inspector', this.panel);
+    find('.inspector', this.panel).append(this.#details, this.#failures.element);
+    for (const form of this.#forms) {
+      form.addEventListener('click', () => {
+        this.set('show', form.value);
+        this.restart();
+      });
+    }
     find('.main', this.panel).prepend(this.#frame);
     setText(find('.locked h3', this.panel), 'Flows need the admin token');
     find('[name=unlock]', this.panel).addEventListener('click', () => connection.unlock());
@@ -60,29 +72,46 @@ export class FlowView extends View {
     if (!this.#movesWithinPicture()) this.#clear();
     this.#actions.shown = undefined;
     setText(find('.subject', this.panel), `Flow of job ${printable(query.id)}`);
+    for (const form of this.#forms) form.setAttribute('aria-pressed', String(form.value === this.get('show')));
     return this.poll(signal, pollMs, async () => {
       this.panel.dataset.lock = await this.connection.lock(signal);
       if (this.panel.dataset.lock !== 'open') this.#clear();
-      else this.#draw(await this.#actions.load({ ...query, family: await this.family(signal) }, signal));
+      else await this.#update(query, signal);
       return '';
     });
+  }
+
+  async #update({ route, id, step }: Record<'route' | 'id' | 'step', string>, signal: AbortSignal): Promise<void> {
+    const [family, timeline] = [await this.family(signal), this.get('show') === 'timeline'];
+    this.#failures.of(route, id);
+    const [shown, record] = await Promise.all([
+      this.#actions.load({ family, route, id, step }, signal, timeline),
+      timeline &&
+        this.connection.get<Answers['queue_job']>(queueJobPath, { family, route, id, recent: 'true' }, signal),
+      this.#failures.update(family, signal),
+    ]);
+    const first = this.#actions.shown === undefined;
+    this.#draw(shown);
+    if (record) return drawTimeline(this.#frame, shown, record, this.#failures.failures);
+    drawPicture(this.#frame, shown);
+    if (first) revealChosen(this.#frame);
   }
 
   /** Whether the settings choose another job or step of the picture, which then keeps its focus and position. */
   #movesWithinPicture(): boolean {
     const [before, id] = [this.#actions.shown, this.get('id')];
-    if (before?.family !== this.get('family')) return false;
+    if (before?.family !== this.get('family') || before.timeline !== (this.get('show') === 'timeline')) return false;
     return before.chosen.id === id ? before.step !== this.get('step') : before.flow.jobs.some((job) => job.id === id);
   }
 
   #clear(): void {
-    for (const part of [this.#frame, this.#breakage, this.#inspector, find('.foot span', this.panel)])
+    for (const part of [this.#frame, this.#breakage, this.#details, find('.foot span', this.panel)])
       part.replaceChildren();
+    this.#failures.clear();
   }
 
   #draw(shown: Shown): void {
     const { flow } = shown;
-    const first = this.#actions.shown === undefined;
     this.#actions.shown = shown;
     const figures = { Jobs: flow.job_count, Completed: flow.completed, Suspended: flow.suspended, Dead: flow.dead };
     for (const [title, n] of Object.entries(figures)) {
@@ -90,9 +119,7 @@ export class FlowView extends View {
     }
     setText(find('.foot span', this.panel), summary(shown));
     redraw(this.#breakage, ...this.#causes(shown), ...failingJobs(shown));
-    redraw(this.#inspector, ...drawDetail(this.#detail(shown)));
-    drawPicture(this.#frame, shown);
-    if (first) revealChosen(this.#frame);
+    redraw(this.#details, ...drawDetail(this.#detail(shown)));
   }
 
   #causes(shown: Shown): HTMLElement[] {
@@ -113,7 +140,7 @@ export class FlowView extends View {
     return {
       title: `Job ${chosen.id}`,
       badge: jobBadge(chosen),
-      actions: inQueue(chosen) ? [element('div', { class: 'fields' }, ...buttons, open)] : [],
+      actions: inQueue(chosen) ? [...buttons, open].filter((one) => typeof one !== 'string') : [],
       error: chosen.last_error ?? '',
       facts: [
         ['Queue', chosen.route],

@@ -18,16 +18,20 @@ export class FlowActions {
     this.#changed = changed;
   }
 
-  async load(query: Record<'family' | 'route' | 'id' | 'step', string>, signal: AbortSignal): Promise<Shown> {
+  async load(
+    query: Record<'family' | 'route' | 'id' | 'step', string>,
+    signal: AbortSignal,
+    timeline = false,
+  ): Promise<Shown> {
     const flow = await this.#connection
-      .get<admin.Answers['flow']>(admin.queueFlowPath, query, signal)
+      .get<admin.Answers['flow']>(admin.queueFlowPath, { ...query, values: timeline ? 'true' : '' }, signal)
       .catch((error) => {
         const older = error instanceof AdminError && error.code === 'path.unknown';
         throw older ? new Error("the cluster's leader runs a release without flows") : error;
       });
     const chosen = flow.jobs.find(({ id }) => BigInt(id) === BigInt(query.id));
     if (chosen === undefined) throw new Error('the answer lacks the job');
-    return { family: query.family, flow, chosen, step: query.step };
+    return { family: query.family, flow, chosen, step: query.step, timeline };
   }
 
   /** Returns the button, or the empty string if there is nothing to retry. */

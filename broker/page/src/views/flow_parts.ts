@@ -14,10 +14,12 @@ export interface Shown {
   readonly flow: Answers['flow'];
   readonly chosen: Job;
   readonly step: string;
+  /** Whether that job's timeline stands in place of the picture. */
+  readonly timeline: boolean;
 }
 
-export function flowLink({ family }: Shown, { route, id }: Job, step = ''): string {
-  return link('flow', { route, id, family, step });
+export function flowLink({ family, timeline }: Shown, { route, id }: Job, step = ''): string {
+  return link('flow', { route, id, family, step, show: timeline ? 'timeline' : '' });
 }
 
 export function inQueue({ state }: Job): boolean {

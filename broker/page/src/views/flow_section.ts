@@ -86,12 +86,13 @@ export class FlowSection {
     this.#element.hidden = shown.flow.job_count === 1 && chosen.step_count === 0;
     if (this.#element.hidden) return this.#element.replaceChildren();
     const picture = element('a', { href: flowLink(shown, chosen) }, 'Show the flow');
+    const timeline = element('a', { href: flowLink({ ...shown, timeline: true }, chosen) }, 'Show the timeline');
     const failing = shown.flow.jobs.filter((job) => job.failing && job !== chosen);
     const earlier = chosen.step_count - stepsListed;
     redraw(
       this.#element,
       element('h4', {}, 'Flow'),
-      element('div', { class: 'fields' }, this.#actions.retryButton(), this.#actions.signalButton(), picture),
+      element('div', { class: 'fields' }, this.#actions.retryButton(), this.#actions.signalButton(), picture, timeline),
       ...failing.slice(0, jobsLinked).map((job) => failedJobLine(shown, job)),
       earlier > 0 ? element('p', { class: 'note' }, `The flow also shows ${counted(earlier, 'earlier step')}.`) : '',
       ...chosen.steps.slice(-stepsListed).map((step) => stepAnchor(shown, chosen, step)),

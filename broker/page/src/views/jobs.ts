@@ -14,6 +14,7 @@ import { Causes, causeOf } from './causes.js';
 import * as changes from './changes.js';
 import { type Change, phrase } from './changes.js';
 import { ControlCard, groupsShown, largestShown, stoppedShown } from './control.js';
+import { FailureSection, hasFailed } from './failures.js';
 import { byId, finishedDetail, optionFacts, outcome } from './finished.js';
 import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
@@ -107,6 +108,7 @@ export class JobsView extends ContentView<Job> {
   readonly #text = find<HTMLInputElement>('[name=search]', this.panel);
   readonly #causes = new Causes(find('.causes', this.panel), (cause) => this.#chooseCause(cause));
   readonly #selection: Selection;
+  readonly #failures = new FailureSection(this.connection, () => this.refresh());
   readonly #flowSection = new FlowSection(this.connection, () => this.refresh());
   readonly #waits = element('div', { class: 'job-waits' });
   #search = this.#newSearch();
@@ -160,6 +162,7 @@ export class JobsView extends ContentView<Job> {
 
   protected override clear(): void {
     super.clear();
+    this.#failures.clear();
     this.#flowSection.clear();
     this.#search = this.#newSearch();
     this.#causes.show([], '');
@@ -214,7 +217,7 @@ export class JobsView extends ContentView<Job> {
     this.#queue = queue && { ...queue, ...flow(queue, before, seconds) };
     this.#showQueue(state);
     await this.#showGroups(family, signal);
-    await this.#flowSection.update(family, signal);
+    await Promise.all([this.#failures.update(family, signal), this.#flowSection.update(family, signal)]);
     return { state };
   }
 
@@ -297,10 +300,11 @@ export class JobsView extends ContentView<Job> {
     }
     if (job.held_slot)
       facts.push(['Worker', 'Its session has ended. The job holds its slot until its reservation expires.']);
+    const sections = [...(hasFailed(job) ? [this.#failures] : []), ...(job.in_flow ? [this.#flowSection] : [])];
     return {
       title: `Job ${job.id}`,
       badge: jobBadge(job),
-      section: job.in_flow ? this.#flowSection.of(this.get('route'), job.id) : undefined,
+      sections: sections.map((section) => section.of(this.get('route'), job.id)),
       actions: this.#actions(job),
       error: job.last_error,
       facts,

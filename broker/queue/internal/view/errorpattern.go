@@ -32,6 +32,14 @@ func errorPattern(text string) string {
 	return pattern.String() + maskIDs(text[from:])
 }
 
+// withCauses appends its causes to an error, because one error such as "fetch failed" may have many causes.
+func withCauses(reason, causes string) string {
+	if causes == "" {
+		return reason
+	}
+	return reason + " (caused by " + strings.ReplaceAll(causes, "\n", "; ") + ")"
+}
+
 // maskIDs replaces every number and ID with #.
 func maskIDs(text string) string {
 	masked := errorWord.ReplaceAllStringFunc(text, func(match string) string {

@@ -187,8 +187,9 @@ func (s *search) examineJob(g glimpse) {
 	c, listed := g.complete(excerptBytes)
 	switch job := g.item; {
 	case !listed:
-	case s.text.is(job.ID) || s.text.in(job.LastError, job.Group, job.Unique, job.AwaitedStep) || s.text.inContent(c):
-		job.ErrorPattern = errorPattern(job.LastError)
+	case s.text.is(job.ID) || s.text.inContent(c) ||
+		s.text.in(job.LastError, job.Causes, job.Group, job.Unique, job.AwaitedStep):
+		job.ErrorPattern = errorPattern(withCauses(job.LastError, job.Causes))
 		s.page.Messages = append(s.page.Messages, job)
 	case job.LargeBody:
 		s.page.UnsearchedBodies++

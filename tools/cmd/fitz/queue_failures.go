@@ -1,0 +1,55 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+)
+
+// addFailures adds a job's failed attempts, unless the client may not read them.
+func (j *jobArgs) addFailures(ctx context.Context, queue *fitz.QueueClient, f *facts, r fitz.QueueJobRecord) error {
+	if r.Attempts == 0 && r.LastError == "" {
+		return nil
+	}
+	failures, err := queue.Failures(ctx, j.Route, j.ID, nil)
+	switch fitz.CodeOf(err) {
+	case fitz.CodeConnUnsupported, fitz.CodeQueueMessageNotFound, fitz.CodeQueueUnauthorized:
+		return nil
+	}
+	var objects []any
+	for _, failure := range failures {
+		objects = append(objects, failureObject(failure))
+		f.object["failures"] = objects
+		f.line("failure", failureText(failure))
+		f.lines("  caused by", failure.Causes)
+		f.lines("  trace", failure.Trace)
+	}
+	return err
+}
+
+func failureObject(failure fitz.QueueJobFailure) map[string]any {
+	f := facts{object: map[string]any{"failed_at": timeText(failure.FailedAt), "attempt": failure.Attempt, "reason": failure.Reason}}
+	addIfSet(&f, "service", failure.Service)
+	addIfSet(&f, "address", failure.Address)
+	addIfSet(&f, "causes", failure.Causes)
+	addIfSet(&f, "trace", failure.Trace)
+	return f.object
+}
+
+func failureText(failure fitz.QueueJobFailure) string {
+	text := fmt.Sprintf("attempt %d at %s", failure.Attempt, timeText(failure.FailedAt))
+	if worker := strings.TrimSpace(failure.Service + " " + failure.Address); worker != "" {
+		text += " on " + worker
+	}
+	return strings.TrimSuffix(text+": "+failure.Reason, ": ")
+}
+
+// withCauses returns an error and its causes in one line.
+func withCauses(reason, causes string) string {
+	if causes == "" {
+		return reason
+	}
+	return strings.TrimSpace(reason + " (caused by " + strings.ReplaceAll(causes, "\n", "; ") + ")")
+}
