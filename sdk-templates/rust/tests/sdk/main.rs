@@ -36,6 +36,7 @@ mod shutdown;
 mod signals;
 mod support;
 mod tools;
+mod traces;
 mod tracing;
 mod transfers;
 mod typed;

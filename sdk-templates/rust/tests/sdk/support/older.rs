@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 pub const JOB_CONTROL: u64 = 1 << 28;
 pub const JOB_ENDINGS: u64 = 1 << 33;
 pub const ORDERLY_CLOSE: u64 = 1 << 39;
+pub const JOB_HISTORY: u64 = 1 << 42;
 
 /// Returns the URL of a proxy that hides capabilities of a broker. It forwards one connection at a time.
 pub async fn without(capabilities: u64, url: &str) -> String {
