@@ -102,6 +102,7 @@ func TestSignalGoesToTheNextWaitAndRunNowEndsOne(t *testing.T) {
 	}
 	s.steps(
 		step{line: onQueue("run-now 1"), code: exitFailure, message: `waits for its step "paid"`},
+		step{line: onQueue("run-now 1"), code: exitFailure, message: "--end-wait ends it"},
 		step{line: onQueue("run-now 1 --end-wait")},
 	)
 	if err := s.hold().Sleep(t.Context(), "paid", time.Hour); err != nil {

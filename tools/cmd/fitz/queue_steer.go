@@ -3,6 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -72,6 +75,9 @@ func (c *runNowCmd) Run(a *app) error {
 	if !c.All {
 		return a.change(func(ctx context.Context, client *fitz.Client) error {
 			if err := client.Queue().Reschedule(ctx, c.Route, *c.ID, &fitz.QueueRescheduleOptions{EndWait: c.EndWait}); err != nil {
+				if !c.EndWait && errors.Is(err, fitz.ErrQueueMessageNotWaiting) && strings.Contains(err.Error(), "waits for its step") {
+					return fmt.Errorf("%w; if that step is a sleep or has a timeout, --end-wait ends it", err)
+				}
 				return err
 			}
 			waits := a.noteJobWaits(ctx, client.Queue(), waitingJob{c.Route, *c.ID})
